@@ -175,7 +175,7 @@ impl Command {
                 Plain::Batch(..) | Plain::BatchWithInstances(..) => 5,
                 Plain::SetRule(_) | Plain::RemoveRule(_) => 5,
                 Plain::RuledBatch(..) | Plain::SetEnforcingRule(_) => 6,
-                Plain::Evict(_) => configurations::eviction::LEVEL,
+                Plain::Evict(_) => configurations::EVICTION_LEVEL,
             },
             Command::Users(command) => match command {
                 users::Command::Add(_)

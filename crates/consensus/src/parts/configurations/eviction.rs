@@ -1,19 +1,23 @@
 //! Chooses the entries that give way when the history is full: the oldest ones of the configurations with the most entries.
+//! What an undo needs goes last, in the order of its age.
 //!
 //! One member chooses, and the log carries the numbers. So all replicas evict alike, and publications keep their level and need
 //! no index. A configuration always loses its oldest entries first, because the text of a creation goes with the next entry.
 
 use std::cmp::Reverse;
+use std::collections::VecDeque;
 use std::ops::ControlFlow;
 
-use super::history;
+pub use super::EVICTION_LEVEL as LEVEL;
+use super::history::{self, What};
+use super::{Which, look, publish};
 use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF};
 use crate::tables::{ReadRows, RowsError, Tables, full_key};
 
-/// The level of [`Command::Evict`](super::Command::Evict).
-pub const LEVEL: u8 = 8;
 /// Largest number of entries in one plan, which bounds its memory.
 const MAX_PLANNED: usize = 1 << 18;
+/// Largest number of entries that count as the last change of a configuration.
+const MAX_LAST_CHANGE: usize = 10;
 
 /// Size of the history, in bytes.
 ///
@@ -35,7 +39,7 @@ pub fn plan(rows: &dyn ReadRows, budget: u64) -> Result<Vec<u64>, RowsError> {
     }
     // Webhooks may not have read the newest entries yet.
     let spared = first_of_newest(rows, budget / 16)?;
-    for (_, number) in candidates(rows, spared)? {
+    for Candidate { number, .. } in candidates(rows, spared)? {
         if bytes <= budget - budget / 10 {
             break;
         }
@@ -69,35 +73,98 @@ fn first_of_newest(rows: &dyn ReadRows, mut bytes: u64) -> Result<u64, RowsError
     Ok(first)
 }
 
-/// The number of entries that a configuration has from one entry on, and the number of that entry.
-type Candidate = (Reverse<usize>, u64);
+/// An entry that may give way. The smallest one goes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Candidate {
+    /// The number of entries that its configuration has from this one on; 1 for all entries of the last change.
+    rank: Reverse<usize>,
+    number: u64,
+}
 
-/// The entries below the number `end`, in the order in which they give way.
-fn candidates(rows: &dyn ReadRows, end: u64) -> Result<Vec<Candidate>, RowsError> {
-    let mut found = Vec::new();
-    let mut add = |oldest: &mut Vec<u64>, n_entries: usize| {
-        found.extend((1..=n_entries).rev().map(Reverse).zip(oldest.drain(..)));
+/// The entries of one configuration, as numbers in ascending order.
+#[derive(Default)]
+struct EntryList {
+    n_entries: usize,
+    /// Those that may give way.
+    oldest: Vec<u64>,
+    /// The last [`MAX_LAST_CHANGE`] ones.
+    newest: VecDeque<u64>,
+}
+
+impl EntryList {
+    fn push(&mut self, number: u64, end: u64) {
+        self.n_entries += 1;
+        if number < end && self.oldest.len() < MAX_PLANNED {
+            self.oldest.push(number);
+        }
+        if self.newest.len() == MAX_LAST_CHANGE {
+            self.newest.pop_front();
+        }
+        self.newest.push_back(number);
+    }
+
+    /// The number of entries back to the last change of the formal content. Gray releases and unchanged publications may have
+    /// followed it. If they are too many, only the newest entry counts.
+    fn n_of_last_change(&self, rows: &dyn ReadRows) -> Result<usize, RowsError> {
+        if self.n_entries > 1 {
+            for (n_later, number) in self.newest.iter().rev().enumerate() {
+                if replaces_content(rows, *number)? {
+                    return Ok(n_later + 1);
+                }
+            }
+        }
+        Ok(1)
+    }
+
+    fn rank_into(self, found: &mut Vec<Candidate>, rows: &dyn ReadRows) -> Result<(), RowsError> {
+        let n_of_last_change = self.n_of_last_change(rows)?;
+        for (n_left, number) in (1..=self.n_entries).rev().zip(self.oldest) {
+            let rank = Reverse(if n_left > n_of_last_change { n_left } else { 1 });
+            found.push(Candidate { rank, number });
+        }
         if found.len() >= 2 * MAX_PLANNED {
             found.select_nth_unstable(MAX_PLANNED);
             found.truncate(MAX_PLANNED);
         }
+        Ok(())
+    }
+}
+
+/// True when the entry creates or removes a formal release, or has another content of it than the present one.
+fn replaces_content(rows: &dyn ReadRows, number: u64) -> Result<bool, RowsError> {
+    let Some(entry) = look::entry(rows, number)?.filter(|entry| entry.which == Which::Formal) else {
+        return Ok(false);
     };
-    let (mut current, mut oldest, mut n_entries) = (Vec::new(), Vec::new(), 0);
+    if entry.what != What::Changed {
+        return Ok(true);
+    }
+    let present = Tables::read_only(rows, |tables| {
+        publish::release(tables, &entry.key, &Which::Formal)
+    })?;
+    Ok(present.is_none_or(|present| present.md5 != entry.release.md5))
+}
+
+/// The entries below the number `end`, in the order in which they give way.
+fn candidates(rows: &dyn ReadRows, end: u64) -> Result<Vec<Candidate>, RowsError> {
+    let mut found = Vec::new();
+    let mut current: Vec<u8> = Vec::new();
+    let mut entries = EntryList::default();
+    let mut ranked: Result<(), RowsError> = Ok(());
     rows.scan(&[CONFIGURATION_HISTORY_OF.0], &mut |key, _| {
         if let Some((configuration, number)) = key.split_last_chunk() {
             if configuration != current {
-                add(&mut oldest, std::mem::take(&mut n_entries));
+                ranked = std::mem::take(&mut entries).rank_into(&mut found, rows);
+                if ranked.is_err() {
+                    return ControlFlow::Break(());
+                }
                 configuration.clone_into(&mut current);
             }
-            n_entries += 1;
-            let number = u64::from_be_bytes(*number);
-            if number < end && oldest.len() < MAX_PLANNED {
-                oldest.push(number);
-            }
+            entries.push(u64::from_be_bytes(*number), end);
         }
         ControlFlow::Continue(())
     })?;
-    add(&mut oldest, n_entries);
+    ranked?;
+    entries.rank_into(&mut found, rows)?;
     found.sort_unstable();
     found.truncate(MAX_PLANNED);
     Ok(found)

@@ -35,6 +35,8 @@ pub use self::reverts::was_undone;
 use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};
 use crate::parts::instances;
 
+/// The level of [`Command::Evict`].
+pub const EVICTION_LEVEL: u8 = 8;
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
 

@@ -418,6 +418,26 @@ fn the_configurations_with_the_most_entries_give_way_first() {
 }
 
 #[test]
+fn up_to_ten_entries_of_the_last_change_outlast_older_ones_of_others() {
+    for (n_repeats, n_kept) in [(0, 2), (8, 10), (9, 1)] {
+        let mut world = World::new();
+        (0..100).for_each(|name| world.publish_often(&name.to_string(), 1));
+        world.publish("good", |_| {});
+        world.publish("bad", beta);
+        world.run(Command::Promote(key("a"), Which::Beta, origin(1, KEPT)));
+        for _ in 0..n_repeats {
+            world.publish("bad", |_| {});
+        }
+        (100..120).for_each(|name| world.publish_often(&name.to_string(), 1));
+        world.evict_to(100 * 256);
+        let history = world.history("a");
+        assert_eq!(history.len(), n_kept, "{history:?}");
+        assert_eq!(history[n_kept - 1] == "Changed=good", n_kept > 1);
+        assert!(world.history("0").is_empty());
+    }
+}
+
+#[test]
 fn the_newest_entries_stay_for_webhooks() {
     let mut world = World::new();
     (0..100).for_each(|name| world.publish_often(&name.to_string(), 1));
