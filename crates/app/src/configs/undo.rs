@@ -1,6 +1,8 @@
 //! Undoes the last change of a configuration.
 
-use rollcall_consensus::parts::configurations::{Audience, Condition, Entry, What, Which};
+use rollcall_consensus::parts::configurations::{
+    Audience, Condition, Entry, What, Which, first_number, version_of,
+};
 use rollcall_consensus::parts::rollouts;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::Draft;
@@ -15,8 +17,8 @@ const PAGE: usize = 100;
 
 impl Configurations {
     /// Publishes the text that the configuration had before its last change. Removes a configuration that was created by
-    /// its last change, and brings back one that was removed. The same holds for a gray release. Returns false when there
-    /// is no history.
+    /// its last change, and brings back one that was removed. The same holds for a gray release. Returns false when the
+    /// history lacks that change.
     ///
     /// # Errors
     /// As [`Configurations::publish`], with [`Refusal::Conflict`] when somebody else has changed the text meanwhile.
@@ -33,8 +35,7 @@ impl Configurations {
             return Ok(false);
         };
         if last.what == What::Created {
-            self.remove(key, last.which, author, exec).await?;
-            return Ok(true);
+            return self.undo_creation(key, last.which, author, exec).await;
         }
         if last.which == Which::Beta {
             let stored_key = last.key.clone();
@@ -47,8 +48,7 @@ impl Configurations {
                     return Err(Refusal::WithdrawnRollout);
                 }
                 // All steps of a rollout are one change.
-                self.remove(key, last.which, author, exec).await?;
-                return Ok(true);
+                return self.undo_creation(key, last.which, author, exec).await;
             }
         }
         let text = self.text(last.release.version).await?;
@@ -57,12 +57,22 @@ impl Configurations {
             Some(Audience::Tag(tag)) => (None, Some(tag)),
             None => (None, None),
         };
+        let mut attributes = last.release.attributes;
+        // These two would stay as they are if the publication did not mention them.
+        if let Some(now) = releases.get(&last.which) {
+            if now.attributes.app.is_some() {
+                attributes.app.get_or_insert_default();
+            }
+            if now.attributes.tags.is_some() {
+                attributes.tags.get_or_insert_default();
+            }
+        }
         let draft = Draft {
             namespace: key.namespace().to_owned(),
             group: key.group().to_owned(),
             data_id: key.data_id().to_owned(),
             text: String::from_utf8_lossy(&text).into_owned(),
-            attributes: last.release.attributes,
+            attributes,
             addresses,
             tag,
             condition: match releases.get(&last.which) {
@@ -75,11 +85,27 @@ impl Configurations {
         Ok(true)
     }
 
+    /// Removes a release. It is a conflict if somebody else was faster.
+    async fn undo_creation(
+        &self,
+        key: &ConfigurationKey,
+        which: Which,
+        author: Writer,
+        exec: &Executor,
+    ) -> Result<bool, Refusal> {
+        if self.remove(key, which, author, exec).await? {
+            Ok(true)
+        } else {
+            Err(Refusal::Conflict)
+        }
+    }
+
     /// The entry about the last change. Skips publications that have changed nothing, such as a repeated request.
     async fn last_change(&self, key: &ConfigurationKey, now: &Releases) -> Result<Option<Entry>, Refusal> {
         let mut ended_gray: Option<Entry> = None;
+        let mut is_write_whole = true;
         for numbers in self.history(key).await?.chunks(PAGE) {
-            for (_, entry) in self.entries(numbers.to_vec()).await? {
+            for (number, entry) in self.entries(numbers.to_vec()).await? {
                 let former = (
                     &entry.release.md5,
                     &entry.release.attributes,
@@ -92,6 +118,7 @@ impl Configurations {
                 if ended_gray.as_ref().is_some_and(|gray| gray.time != entry.time) {
                     return Ok(ended_gray);
                 }
+                is_write_whole = number == first_number(version_of(number));
                 match entry.what {
                     What::Changed if is_same => {}
                     What::Removed if entry.which != Which::Formal => ended_gray = ended_gray.or(Some(entry)),
@@ -99,6 +126,7 @@ impl Configurations {
                 }
             }
         }
-        Ok(ended_gray)
+        // The history may have dropped the formal part of a promotion or a removal. The gray release alone would not undo it.
+        Ok(ended_gray.filter(|_| is_write_whole))
     }
 }

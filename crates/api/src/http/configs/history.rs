@@ -227,7 +227,7 @@ async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         .undo(&key, author(params), app.exec())
         .await?
     {
-        let text = format!("{key} has no history, so nothing can be undone");
+        let text = format!("{key} has no history of its last change, so nothing can be undone");
         return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
     }
     Ok(Reply::done(params.api()))

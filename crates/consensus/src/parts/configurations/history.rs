@@ -68,7 +68,7 @@ impl Recorded {
     pub(super) fn read(number: u64, row: &[u8]) -> Result<Recorded, postcard::Error> {
         let (entry, rest) = postcard::take_from_bytes(row)?;
         Ok(Recorded {
-            version: number >> 8,
+            version: version_of(number),
             entry,
             note: postcard::from_bytes(rest).ok(),
         })
@@ -85,6 +85,11 @@ pub(super) struct Cause<'a> {
 /// The number of the first entry of the write with this number. A publication has this one.
 pub fn first_number(version: u64) -> u64 {
     version.saturating_mul(1 << 8)
+}
+
+/// The number of the write that has made the entry with this number.
+pub fn version_of(number: u64) -> u64 {
+    number >> 8
 }
 
 /// The key of a row that lists an entry under its configuration. `number` is the last part, so entries are in order.
