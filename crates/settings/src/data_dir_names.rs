@@ -100,16 +100,11 @@ impl<'a> FileNames<'a> {
 
     /// Operator data and replicated stores that neither this node nor one of these members reads.
     pub fn strange_data(&self, members: &[SmolStr]) -> Vec<StrangeData> {
-        let of_member = |member: &SmolStr| {
-            let (host, port) = address::split(member)?;
-            let ip = host.parse().unwrap_or(IpAddr::from([0; 4])); // A name counts as an address that others reach.
-            Some(part_of_name(ip, port.parse().ok()?))
-        };
-        let of_members: Vec<_> = members.iter().filter_map(of_member).collect();
+        let is_read = |name: &str| members.iter().any(|member| self.may_read(member, name));
         let mut strange = Vec::new();
         for kind in [OPERATOR_DATA, REPLICATED_STORE] {
             let own = self.path(kind);
-            for name in names(self.dir, kind).filter(|name| !of_members.contains(name)) {
+            for name in names(self.dir, kind).filter(|name| !is_read(name)) {
                 let path = self.dir.join(format!("{}{name}{}", kind.0, kind.1));
                 if path != own {
                     let own = own.clone();
@@ -119,6 +114,19 @@ impl<'a> FileNames<'a> {
         }
         strange.sort_by(|one, other| one.path.cmp(&other.path));
         strange
+    }
+
+    /// True when this part of a name may be that of `member`. It comes from the member's `bind`, which the address does not
+    /// tell, so the port decides. With the port of this node, the files may be its own from an earlier address.
+    fn may_read(&self, member: &str, name: &str) -> bool {
+        let Some((host, port)) = address::split(member) else {
+            return false;
+        };
+        if port.parse::<u16>() != Ok(self.bound.port()) {
+            return name.rsplit('_').next() == Some(port);
+        }
+        let ip = host.parse().unwrap_or(IpAddr::from([0; 4])); // A name counts as an address that others reach.
+        name == part_of_name(ip, self.bound.port())
     }
 }
 
@@ -206,6 +214,22 @@ mod tests {
         assert!(names.replicated_store().ends_with("store-127.0.0.1_8848"));
         write("operator-8848.redb", 9);
         assert_eq!(operator_data(dir.path(), "0.0.0.0:8848"), "operator-8848.redb");
+    }
+
+    #[test]
+    fn a_folder_with_the_port_of_another_member_is_read_whatever_that_binds() {
+        for (bound, member, folder, is_read) in [
+            ("127.0.0.1:2", "localhost:1", "store-127.0.0.1_1", true),
+            ("0.0.0.0:2", "127.0.0.1:1", "store-1", true),
+            ("0.0.0.0:2", "127.0.0.1:1", "store-11", false),
+            ("127.0.0.2:1", "127.0.0.1:1", "store-127.0.0.1_1", true),
+            ("127.0.0.2:1", "127.0.0.1:1", "store-127.0.0.3_1", false),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            std::fs::create_dir(dir.path().join(folder)).unwrap();
+            let strange = FileNames::new(dir.path(), bound.parse().unwrap()).strange_data(&[member.into()]);
+            assert_eq!(strange.is_empty(), is_read, "{folder} at {bound}");
+        }
     }
 
     #[test]
