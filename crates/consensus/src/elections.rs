@@ -132,9 +132,13 @@ async fn wins_pre_vote(node: &RaftNode, membership: &Membership, n_vetoes_left: 
 
 /// True when the lists have dropped this node, or it has just stepped down. It may have the longest log, and would win.
 fn should_yield(node: &RaftNode) -> bool {
+    has_just_stepped_down(node) || node.voter_lists().successors_of(node.id()).next().is_some()
+}
+
+/// True when this node has tried to step down within the last minute.
+pub(crate) fn has_just_stepped_down(node: &RaftNode) -> bool {
     let stepped_down = *node.stepped_down.lock();
     stepped_down.is_some_and(|at| at.elapsed() < STEP_DOWN_BACKOFF)
-        || node.voter_lists().successors_of(node.id()).next().is_some()
 }
 
 /// Lets another member take the lead. If none does, this node goes on.

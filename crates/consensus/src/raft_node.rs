@@ -90,6 +90,8 @@ pub(crate) struct RaftNode {
     pub(crate) has_asked: AtomicBool,
     /// Number of reasons why this node must not lead now.
     pub(crate) leaving: Arc<AtomicU32>,
+    /// True while this leader takes no writes, so that its successor can get the whole log.
+    pub(crate) is_draining: AtomicBool,
     /// True when the leader has told this node that it leaves, and was not heard since.
     pub(crate) is_successor: AtomicBool,
     /// When this node has last stepped down as the leader.
@@ -152,6 +154,7 @@ impl RaftNode {
             heard: Mutex::new(Instant::now()),
             has_asked: AtomicBool::new(false),
             leaving: replication.leaving,
+            is_draining: AtomicBool::new(false),
             is_successor: AtomicBool::new(false),
             stepped_down: Mutex::new(None),
             n_lost_to_leader: AtomicU8::new(0),

@@ -10,6 +10,7 @@ use crate::raft_node::RaftNode;
 use crate::supervision::{supervise, watch_raft};
 use crate::{
     bootstrap, compaction, comparison, elections, leader_reach, lost_directory, membership, monitor,
+    snapshot_handover,
 };
 
 /// Spawns `writing` and all other tasks on the current runtime. The store fails when one of them ends.
@@ -33,6 +34,7 @@ pub(crate) fn spawn(
             "introductions",
             bootstrap::run(node.clone(), random.fork()).boxed(),
         ),
+        ("failed snapshots", snapshot_handover::run(node.clone()).boxed()),
         ("command levels", bootstrap::save_levels(node.clone()).boxed()),
         ("its directory", lost_directory::watch(node.clone()).boxed()),
         ("membership", membership::run(node.clone()).boxed()),

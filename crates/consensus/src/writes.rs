@@ -372,7 +372,7 @@ pub(crate) async fn propose(node: &RaftNode, proposal: Proposal) -> Result<(u64,
     if !node.may_append() {
         return Err(LeaderError::Unknown);
     }
-    if node.is_leaving() {
+    if node.is_leaving() || node.is_draining.load(Ordering::Relaxed) {
         return Err(LeaderError::Leaving);
     }
     match timeout(ATTEMPT_TIMEOUT, node.raft.client_write(proposal)).await {

@@ -13,6 +13,7 @@ use std::time::Duration;
 use openraft::storage::RaftStateMachine;
 use openraft::{OptionalSend, RaftSnapshotBuilder, Snapshot};
 use rollcall_os::blocking_work::run_blocking;
+use tokio::sync::Notify;
 use tracing::{error, info, warn};
 
 use super::checkpoints::Checkpoints;
@@ -55,6 +56,7 @@ struct Shared {
     feed: Feed,
     checkpoints: Arc<Checkpoints>,
     snapshots: Snapshots,
+    snapshot_failed: Notify,
     faults: LocalFaults,
     /// True while the Raft library starts, and applies again what a crash has taken from the state.
     is_starting: AtomicBool,
@@ -72,6 +74,7 @@ impl RaftState {
             dir: dir.to_owned(),
             snapshots: Snapshots::new(dir, database.clone()),
             database,
+            snapshot_failed: Notify::new(),
             checkpoints: Arc::default(),
             feed: Feed::new(n_entries(reached.0)),
             faults,
@@ -238,9 +241,20 @@ impl RaftState {
             }
             Err(error) => {
                 self.note_unwritten_snapshot(&error);
+                self.0.snapshot_failed.notify_one();
                 false
             }
         }
+    }
+
+    /// Completes when [`RaftState::repair_snapshot`] has failed. For one task only.
+    pub(crate) async fn snapshot_failure(&self) {
+        self.0.snapshot_failed.notified().await;
+    }
+
+    /// Ends the report of that failure. Only a leader tries again, and would notice that the cause is gone.
+    pub(crate) fn forget_snapshot_failure(&self) {
+        self.0.faults.clear(SNAPSHOT);
     }
 
     fn note_unwritten_snapshot(&self, error: &RowsError) {
