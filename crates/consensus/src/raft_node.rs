@@ -21,7 +21,7 @@ use crate::peers::{AskError, Peers};
 use crate::problem::StoreProblem;
 use crate::progress::Progress;
 use crate::raft_types::{Membership, Metrics, NodeId, Raft, StoredMembership, address_in};
-use crate::replication::Replication;
+use crate::replication::{HEARTBEAT_TIMEOUT, Replication};
 use crate::rules::admission::Receiver;
 use crate::rules::dropped_voters::{Voter, VoterLists};
 use crate::settings::Settings;
@@ -33,8 +33,6 @@ use crate::verdicts::Verdicts;
 pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(500);
 /// Silence of the leader after which there is none. Members elect another one in less time.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Longest time for a heartbeat, in milliseconds. Entries get more, by their size (`replication.rs`).
-const HEARTBEAT_TIMEOUT_MS: u64 = 600;
 /// Longest time to take in the last piece of a snapshot, in milliseconds.
 const INSTALL_TIMEOUT_MS: u64 = 120_000;
 /// Size of the pieces of a snapshot, in bytes.
@@ -115,7 +113,7 @@ pub(crate) fn raft_config() -> Config {
         cluster_name: "rollcall".into(),
         election_timeout_min: lease - 1,
         election_timeout_max: lease,
-        heartbeat_interval: HEARTBEAT_TIMEOUT_MS,
+        heartbeat_interval: HEARTBEAT_TIMEOUT.as_millis() as u64,
         install_snapshot_timeout: INSTALL_TIMEOUT_MS,
         snapshot_max_chunk_size: SNAPSHOT_PIECE,
         snapshot_policy: SnapshotPolicy::Never,

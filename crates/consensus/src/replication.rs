@@ -3,6 +3,7 @@
 //! The library gives each message with entries the time of a heartbeat, which is too short for a slow link. So the entries
 //! travel in a task of their own, for as long as the link needs, and the library gets the responses to heartbeats meanwhile.
 
+use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -37,6 +38,8 @@ const UNREACHABLE_BACKOFF: Duration = Duration::from_millis(150);
 const MAX_SNAPSHOT_BACKOFF: Duration = Duration::from_secs(8);
 /// Time between two heartbeats, also while entries are under way.
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
+/// Longest time for a heartbeat. Entries get more, by their size.
+pub(crate) const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
 /// Time that entries get for each KiB: at first (2 Mbit/s), and at most (128 kbit/s).
 const PER_KIB: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(64));
 /// Size from which the time of a message says something about the bandwidth, in KiB.
@@ -113,6 +116,24 @@ impl Link {
         };
         self.shared.progress.note_append(self.id, response.as_ref().err());
         response
+    }
+
+    /// Sends heartbeats until it is dropped. The library sends none to a member that waits for a snapshot, so that member would
+    /// conclude that there is no leader, and serve its old data. They name no position, and so are no progress.
+    async fn send_heartbeats(&self, vote: Vote) -> Infallible {
+        loop {
+            sleep(HEARTBEAT_INTERVAL).await;
+            let heartbeat = Request {
+                vote,
+                prev_log_id: None,
+                leader_commit: None,
+                entries: Vec::new(),
+            };
+            // The snapshot runs into the same errors, and reports them.
+            let _ = self
+                .ask_as_leader(RpcRequest::Append(heartbeat), HEARTBEAT_TIMEOUT)
+                .await;
+        }
     }
 }
 
@@ -233,6 +254,35 @@ impl Peer {
         }
     }
 
+    /// Sends a snapshot. If the member refuses it, or it cannot be read, the cause may be damage in the file of this node.
+    async fn transfer_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot<Types>,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<NodeId>, StreamingError<Types, Fatal<NodeId>>> {
+        if RaftState::is_marker(&snapshot.snapshot).await {
+            // The library asks again, and then brings the new file with its position.
+            return Err(Unreachable::new(&self.prepare_snapshot().await).into());
+        }
+        self.is_snapshot_refused = false;
+        let error = match Chunked::send_snapshot(self, vote, snapshot, cancel, option).await {
+            // This error would end the library.
+            Err(StreamingError::StorageError(error)) => Unreachable::new(&error).into(),
+            Err(error) if self.is_snapshot_refused => error,
+            other => {
+                self.refused_pause = UNREACHABLE_BACKOFF;
+                return other;
+            }
+        };
+        if self.link.shared.state.repair_snapshot().await {
+            self.link.shared.progress.note_new_snapshot(self.link.id);
+        }
+        self.pause_after_refusal().await;
+        Err(error)
+    }
+
     /// Writes a snapshot in the place of a marker, if the member is there to take it. Returns why nothing is sent yet.
     async fn prepare_snapshot(&mut self) -> AskError {
         let Link { shared, id, .. } = &self.link.clone();
@@ -300,8 +350,7 @@ impl RaftNetwork<Types> for Peer {
         option: RPCOption,
     ) -> Result<InstallSnapshotResponse<NodeId>, RpcError<InstallSnapshotError>> {
         let (id, progress) = (self.link.id, &self.link.shared.progress);
-        // With the last piece the receiver takes in the whole snapshot, and gets a second for each MiB. If the piece is lost,
-        // the receiver hears nothing of the leader for this time.
+        // With the last piece the receiver takes in the whole snapshot, and gets a second for each MiB.
         let n_mib = if rpc.done { rpc.offset >> 20 } else { 0 };
         let limit = option.hard_ttl().min(PIECE_TIMEOUT + Duration::from_secs(n_mib));
         let own = rpc.vote;
@@ -324,7 +373,6 @@ impl RaftNetwork<Types> for Peer {
         Err(for_library(error))
     }
 
-    /// Sends a snapshot. If the member refuses it, or it cannot be read, the cause may be damage in the file of this node.
     async fn full_snapshot(
         &mut self,
         vote: Vote,
@@ -332,25 +380,12 @@ impl RaftNetwork<Types> for Peer {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<Types, Fatal<NodeId>>> {
-        if RaftState::is_marker(&snapshot.snapshot).await {
-            // The library asks again, and then brings the new file with its position.
-            return Err(Unreachable::new(&self.prepare_snapshot().await).into());
+        let link = self.link.clone();
+        tokio::select! {
+            biased;
+            sent = self.transfer_snapshot(vote, snapshot, cancel, option) => sent,
+            never = link.send_heartbeats(vote) => match never {},
         }
-        self.is_snapshot_refused = false;
-        let error = match Chunked::send_snapshot(self, vote, snapshot, cancel, option).await {
-            // This error would end the library.
-            Err(StreamingError::StorageError(error)) => Unreachable::new(&error).into(),
-            Err(error) if self.is_snapshot_refused => error,
-            other => {
-                self.refused_pause = UNREACHABLE_BACKOFF;
-                return other;
-            }
-        };
-        if self.link.shared.state.repair_snapshot().await {
-            self.link.shared.progress.note_new_snapshot(self.link.id);
-        }
-        self.pause_after_refusal().await;
-        Err(error)
     }
 
     async fn vote(
