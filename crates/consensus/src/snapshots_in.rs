@@ -83,17 +83,21 @@ impl SnapshotsIn {
         let Some(whole) = arriving.take() else {
             return Ok(own_vote);
         };
-        let file = state
-            .check_snapshot(whole.file)
-            .await
-            .map_err(SnapshotError::Check)?;
+        let file = match state.check_snapshot(whole.file).await {
+            Ok(file) => file,
+            Err(error) => {
+                state.discard_received_snapshot().await;
+                return Err(SnapshotError::Check(error));
+            }
+        };
         let snapshot = Snapshot {
             meta: piece.meta,
             snapshot: Box::new(file),
         };
         let installed = raft.install_full_snapshot(piece.vote, snapshot).await;
-        installed
-            .map(|response| response.vote)
-            .map_err(|error| SnapshotError::Raft(error.into()))
+        let response = installed.map_err(|error| SnapshotError::Raft(error.into()))?;
+        // The library skips a snapshot that is not newer than the state, and then the file is still there.
+        state.discard_received_snapshot().await;
+        Ok(response.vote)
     }
 }

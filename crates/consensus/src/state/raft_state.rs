@@ -219,6 +219,11 @@ impl RaftState {
         Ok(run_blocking(check).await??)
     }
 
+    /// Removes the snapshot that another member has sent. No installation may be under way.
+    pub(crate) async fn discard_received_snapshot(&self) {
+        let _ = self.blocking(|shared| shared.snapshots.discard_received()).await; // Fails only by a panic.
+    }
+
     /// True when this file of a snapshot has no rows.
     pub(crate) async fn is_marker(file: &tokio::fs::File) -> bool {
         let Ok(file) = file.try_clone().await else {

@@ -95,7 +95,7 @@ impl Snapshots {
             self.finish_installation(&file).map_err(failed)?;
             info!("finished the installation of a snapshot that a crash had interrupted");
         }
-        let _ = fs::remove_file(self.received()); // The leader sends it again, if it is needed.
+        self.discard_received();
 
         // The Raft library drops a log that ends before the state. It writes a snapshot anew if there is none, but it would
         // send one that the log does not continue again and again.
@@ -196,6 +196,11 @@ impl Snapshots {
     pub(super) fn receive(&self) -> io::Result<File> {
         self.free_space();
         snapshot_file::create(&self.received())
+    }
+
+    /// Removes that file, if it is there. The leader sends it again if it is needed.
+    pub(super) fn discard_received(&self) {
+        let _ = fs::remove_file(self.received());
     }
 
     /// The first step of an installation. Returns the position of the snapshot.
