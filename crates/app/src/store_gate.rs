@@ -1,4 +1,4 @@
-//! Keeps a starting node unready for as long as the replicated store says so, or it lacks keys that another member has.
+//! Keeps a starting node unready for as long as the replicated store says so, or it lacks data or keys that another member has.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -41,6 +41,11 @@ pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {
 pub(crate) fn update(app: &Application) {
     // The lock also keeps an older result from replacing a newer one.
     let verdict = app.key_gate().0.lock();
+    let holders = match *verdict {
+        KeyVerdict::Started => Vec::new(),
+        _ => app.store().holders_of_first_data(),
+    };
+    app.executor().node().persistent.set_store_holders(&holders);
     let (gate, reasons) = match *verdict {
         KeyVerdict::Started => (StoreGate::Open, Vec::new()),
         _ => judge(app, &verdict),

@@ -475,6 +475,11 @@ impl Engine {
         self.start.step(turn);
     }
 
+    /// Notes who has the replicated store while this member has nothing of it. It does not begin to serve while one of them does.
+    pub fn note_store_holders(&self, holders: Vec<MemberId>) {
+        self.start.note_store_holders(holders);
+    }
+
     /// Begins to load the disk snapshot that was asked for. Returns false when it is too old to be used.
     pub fn open_disk_snapshot(&self, begun: DiskSnapshotTime, now: Now) -> bool {
         self.disk_snapshot.open(begun, now)

@@ -50,6 +50,8 @@ pub(crate) struct Start {
     /// True while the server still reads data of this member from its disk.
     reads_disk: AtomicBool,
     store_gate: Mutex<StoreGate>,
+    /// The members that have the replicated store, while this one has nothing of it.
+    store_holders: Mutex<Vec<MemberId>>,
 }
 
 /// Progress of the *load*: all versioned rows and all orphans, which one member that serves sends.
@@ -137,6 +139,7 @@ impl Start {
             has_reached_hold: AtomicBool::new(false),
             reads_disk: AtomicBool::new(false),
             store_gate: Mutex::default(),
+            store_holders: Mutex::default(),
         }
     }
 
@@ -149,6 +152,18 @@ impl Start {
     /// Notes what the replicated store says.
     pub(crate) fn note_store(&self, gate: StoreGate) {
         *self.store_gate.lock() = gate;
+    }
+
+    pub(crate) fn note_store_holders(&self, holders: Vec<MemberId>) {
+        *self.store_holders.lock() = holders;
+    }
+
+    /// The gate asks this itself, because in a cold start it would open right after that of the other member.
+    fn is_store_holder_ready(&self, peers: &[PeerProgress]) -> bool {
+        let holders = self.store_holders.lock();
+        peers
+            .iter()
+            .any(|peer| peer.contact == Contact::Ready && holders.contains(&peer.id))
     }
 
     pub(crate) fn hold(&self, is_held: bool) {
@@ -332,6 +347,8 @@ impl Start {
             Verdict::Open | Verdict::OpenByLimit => {
                 if !self.disk_snapshot.is_settled(&progress, source, waited, turn) {
                     GateWait::DiskSnapshot
+                } else if self.is_store_holder_ready(&progress) {
+                    GateWait::EmptyStore
                 } else if self.is_held.load(Ordering::Acquire) {
                     self.has_reached_hold.store(true, Ordering::Release);
                     GateWait::OperatorData

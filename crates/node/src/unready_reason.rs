@@ -25,6 +25,8 @@ pub enum UnreadyReason {
     LongAbsence,
     /// This node has no vote in the store yet.
     AwaitsVote,
+    /// This node has no data of the store, and a ready member has them.
+    EmptyStore,
     /// The member list is too short to create a store.
     AwaitsMemberList,
     /// This node runs on a copy of another node's data directory.
@@ -70,6 +72,10 @@ impl UnreadyReason {
                 "this node checks whether its operator settings are out of date",
             ),
             Self::AwaitsVote => ("awaitsVote", "this node has no vote in the store yet"),
+            Self::EmptyStore => (
+                "emptyStore",
+                "this node has no data of the store, and a ready member has them",
+            ),
             Self::AwaitsMemberList => (
                 "awaitsMemberList",
                 "the member list is too short to create a store",
@@ -111,6 +117,7 @@ impl From<GateWait> for UnreadyReason {
             GateWait::Agreement => Self::SettingsDiffer,
             GateWait::Listing => Self::Unlisted,
             GateWait::OperatorData => Self::LongAbsence,
+            GateWait::EmptyStore => Self::EmptyStore,
             GateWait::Store => Self::LoadingStore,
             GateWait::DiskSnapshot => Self::LoadingSnapshot,
         }

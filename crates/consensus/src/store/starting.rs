@@ -49,6 +49,17 @@ impl Store {
         })
     }
 
+    /// The addresses of the members that have data, as long as [`Store::awaits_first_data`] holds.
+    pub fn holders_of_first_data(&self) -> Vec<String> {
+        let Some(running) = self.running().filter(|_| self.awaits_first_data()) else {
+            return Vec::new();
+        };
+        let others = running.node.peers.with_store().map(|seen| seen.hello);
+        // A node that has only heard a leader is as empty as this one.
+        let holders = others.filter(|other| !other.members.is_empty());
+        holders.map(|holder| holder.address).collect()
+    }
+
     /// Notes that the data directory has a store in `dir` that no member reads. It may have the data of the cluster, so this node
     /// only joins a store, and never bootstraps one. Call this before [`Store::start`].
     pub fn set_unread_store(&self, dir: PathBuf) {

@@ -98,6 +98,8 @@ pub enum GateWait {
     DiskSnapshot,
     /// The decision about the operator data on its disk, after a long absence.
     OperatorData,
+    /// The first data of the replicated store, which a ready member has.
+    EmptyStore,
 }
 
 /// Whether the member may serve.

@@ -13,7 +13,7 @@ use rollcall_core::events::Cause;
 use rollcall_core::metrics::Value;
 use rollcall_core::registry::{Kind, Record, RecordKey};
 use rollcall_core::sync::Mutex;
-use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
+use rollcall_core::{Instance, Limit, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::StoreGate;
 use smol_str::SmolStr;
 
@@ -209,6 +209,13 @@ impl Persistent {
             self.remove(&service, &ip, port, turn);
         }
         self.context.registry.persistent_complete();
+    }
+
+    /// Notes the addresses of the members that have the store, while this node has nothing of it. It would fail each read of a
+    /// configuration, and clients do not turn to another node then. So it does not begin to serve while one of them is ready.
+    pub fn set_store_holders(&self, addresses: &[String]) {
+        let holders = addresses.iter().map(|address| MemberId::of(address));
+        self.context.engine.note_store_holders(holders.collect());
     }
 
     /// Notes whether the store lets the node begin to serve.
