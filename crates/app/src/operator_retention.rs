@@ -3,7 +3,8 @@
 //!
 //! A member that was away for longer than tombstones live may have settings whose removal nobody remembers. It may also have the
 //! only copy. So it sets its data aside only for a *witness*: a ready member of the same store that has held its data since
-//! before this one left.
+//! before this one left. A member that has started without a quorum may have missed changes, so it counts as away until its store
+//! has a leader.
 
 use std::time::Duration;
 
@@ -163,6 +164,10 @@ async fn holders(app: &Application) -> (Vec<(SmolStr, Holder)>, bool) {
 
 async fn renew_and_purge(app: &Application, file: &OperatorDataFile) {
     let (node, mut next_purge) = (app.executor().node(), Millis(0));
+    while app.store().status().leader.is_none() {
+        file.expire_tenure(app.executor().now().earliest());
+        sleep(RETRY_INTERVAL).await;
+    }
     loop {
         let now = app.executor().now();
         if node.is_ready() && node.is_confirmed() {

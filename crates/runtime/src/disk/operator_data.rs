@@ -218,6 +218,13 @@ impl OperatorDataFile {
         self.change(|waiting| (waiting.tenure, waiting.has_lapsed) = (Some(tenure), false));
     }
 
+    /// Ends the running tenure if it has lapsed by `now`.
+    pub fn expire_tenure(&self, now: Millis) {
+        self.change(|waiting| {
+            waiting.has_lapsed |= waiting.tenure.is_some_and(|tenure| tenure.has_lapsed(now))
+        });
+    }
+
     /// Goes on with a file whose tenure has lapsed.
     pub fn resume(&self) {
         self.change(|waiting| waiting.is_paused = false);
