@@ -1,5 +1,5 @@
 //! Looks after the operator data on disk: decides about them after a long absence, records for how long this member has held
-//! them, and has expired tombstones deleted.
+//! them, has expired tombstones deleted, and notices when the file is gone.
 //!
 //! A member that was away for longer than tombstones live may have settings whose removal nobody remembers. It may also have the
 //! only copy. So it sets its data aside only for a *witness*: a ready member of the same store that has held its data since
@@ -8,12 +8,13 @@
 
 use std::time::Duration;
 
-use futures_util::future::{BoxFuture, join};
+use futures_util::future::{BoxFuture, join3};
 use rollcall_api_types::MissingReason;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
 use rollcall_node::MemberState;
 use rollcall_node::rights::Scope;
+use rollcall_os::blocking_work::on_another_thread;
 use rollcall_runtime::disk::operator_data::OperatorDataFile;
 use rollcall_runtime::disk::tenure::Tenure;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,8 @@ use crate::sender::Sender;
 const ROUND: Millis = Millis::secs(1);
 /// Time between two purges of the file.
 const PURGE_INTERVAL: Millis = Millis::secs(3_600);
+/// Time between two checks that the file is still there.
+const PATH_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Longest time between two questions for the tenures of the others.
 const MAX_ASK_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Longest wait for a running member that may become a witness.
@@ -88,7 +91,12 @@ pub fn run(app: Application, withheld: Option<(Tenure, Vec<RowOp>)>) -> BoxFutur
         while !exec.node().is_ready() {
             sleep(RETRY).await;
         }
-        join(renew_and_purge(&app, file), inherit_tenure(&app, file)).await;
+        join3(
+            renew_and_purge(&app, file),
+            inherit_tenure(&app, file),
+            watch_path(&app),
+        )
+        .await;
     })
 }
 
@@ -201,5 +209,18 @@ async fn inherit_tenure(app: &Application, file: &OperatorDataFile) {
         }
         sleep(pause).await;
         pause = MAX_ASK_INTERVAL.min(2 * pause);
+    }
+}
+
+async fn watch_path(app: &Application) {
+    loop {
+        sleep(PATH_CHECK_INTERVAL).await;
+        let exec = app.executor().clone();
+        on_another_thread(move || {
+            if let Some(file) = exec.store() {
+                file.check_path();
+            }
+        })
+        .await;
     }
 }

@@ -22,11 +22,15 @@ impl Question for StoreView {
     }
 }
 
-/// What the store says of itself, and whether this node can decrypt its present releases.
+/// What the store says of itself, whether this node can decrypt its present releases, and whether it still has its file of
+/// operator settings.
 pub fn checked_status(app: &Application) -> Status {
     let mut status = app.store().status();
     let address = app.executor().node().address();
     if let Some(problem) = app.key_gate().problem(address, app.configurations().vault()) {
+        status.add_problem(StoreProblem::Local(problem));
+    }
+    if let Some(problem) = app.executor().store().and_then(|file| file.problem()) {
         status.add_problem(StoreProblem::Local(problem));
     }
     status

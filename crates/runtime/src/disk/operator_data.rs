@@ -6,7 +6,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use parking_lot::{Condvar, Mutex};
 use redb::Database;
 use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
 use rollcall_core::{Count, Millis, Now};
-use rollcall_os::files::{absolute, make_private_directory, sync_directory_of};
+use rollcall_os::files::{FileId, absolute, make_private_directory, sync_directory_of};
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
 use tracing::{error, info};
@@ -78,6 +78,9 @@ struct Shared {
     /// Number of the current write; 0 for none.
     under_way: AtomicU64,
     pace: Mutex<Pace>,
+    /// The file that takes the writes; `None` while it is set aside.
+    file_id: Mutex<Option<FileId>>,
+    is_lost: AtomicBool,
 }
 
 /// Measures the speed of the disk, with regular checks of the current write.
@@ -175,6 +178,7 @@ impl OperatorDataFile {
         reopen: impl Fn(&Path) -> Result<Database, OperatorDataError> + Send + 'static,
     ) -> Result<OperatorDataFile, OperatorDataError> {
         let shared = Arc::new(Shared::default());
+        *shared.file_id.lock() = file_id(&path);
         let thread = std::thread::Builder::new()
             .name("store".into())
             .spawn({
@@ -262,6 +266,31 @@ impl OperatorDataFile {
         self.shared.pace.lock().look(under_way, now)
     }
 
+    /// Checks that the next start would find the open file. Blocks.
+    pub fn check_path(&self) {
+        let is_lost = self
+            .shared
+            .file_id
+            .lock()
+            .is_some_and(|id| id.is_gone_from(&self.path));
+        let was_lost = self.shared.is_lost.swap(is_lost, Ordering::Relaxed);
+        if !was_lost && let Some(problem) = self.problem() {
+            error!("{problem}");
+        }
+    }
+
+    /// What the last [`OperatorDataFile::check_path`] has found, with the remedy.
+    pub fn problem(&self) -> Option<String> {
+        self.shared.is_lost.load(Ordering::Relaxed).then(|| {
+            format!(
+                "{} was deleted or moved while this node runs, so it loses its operator settings when it stops. Run \
+                 `rollcall backup --with-hashes FILE` here, and restart the node. It gets the settings from a running member; \
+                 without one, run `rollcall restore --merge FILE`",
+                self.path.display()
+            )
+        })
+    }
+
     /// Writes all waiting data and ends the thread. Blocks until this is done or has failed. Logs the number of lost
     /// rows and records.
     pub fn close(&self) {
@@ -278,6 +307,10 @@ impl OperatorDataFile {
             }
         }
     }
+}
+
+fn file_id(path: &Path) -> Option<FileId> {
+    path.metadata().ok().map(|file| FileId::of(&file))
 }
 
 fn write_loop(
@@ -306,7 +339,9 @@ fn write_loop(
             let failed = |error: redb::Error| AccessError::Write(error.into());
             if let Some(aside) = aside {
                 drop(database.take());
+                *shared.file_id.lock() = None;
                 database = Some(replace(path, &aside).map_err(failed)?);
+                *shared.file_id.lock() = file_id(path);
                 shared.waiting.lock().aside = None;
             }
             let open = match &mut database {
@@ -382,7 +417,6 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use std::io;
-    use std::sync::atomic::AtomicBool;
 
     use redb::StorageBackend;
     use redb::backends::FileBackend;
