@@ -2,6 +2,8 @@
 
 #[cfg(feature = "all")]
 mod previous_release;
+#[cfg(feature = "extended")]
+mod undo;
 #[cfg(feature = "all")]
 mod volumes;
 
