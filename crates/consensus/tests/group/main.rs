@@ -20,5 +20,6 @@ mod simulation;
 mod snapshots;
 mod texts;
 mod unreached_leader;
+mod unwritten_snapshots;
 mod users;
 mod writes;
