@@ -206,6 +206,12 @@ async fn an_operator_removes_a_member_that_is_gone_for_ever() -> Result<()> {
     reply.refused(400, "Param 'id' is illegal")
 }
 
+/// The file of operator settings.
+pub(crate) fn operator_file(node: &Node) -> PathBuf {
+    let name = format!("data/operator-{}.redb", node.http_address());
+    node.dir().join(name.replace(':', "_"))
+}
+
 /// The folder with the files of the store.
 pub(crate) fn store_folder(node: &Node) -> Result<PathBuf> {
     let entries = fs::read_dir(node.dir().join("data"))?;

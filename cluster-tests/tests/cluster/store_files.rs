@@ -4,12 +4,12 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use cluster_tests::command_line::rollcall;
+use cluster_tests::command_line::{operate, rollcall};
 use cluster_tests::ports::{Block, Place};
 use cluster_tests::{Cluster, Node, eventually};
 
 use crate::readiness::says_why;
-use crate::store::{AGREED, settled, store_folder};
+use crate::store::{AGREED, operator_file, settled, store, store_folder};
 use crate::store_accidents::prints;
 
 const READ: &str = "GET /nacos/v1/cs/configs?group=g&dataId=a";
@@ -138,5 +138,46 @@ async fn a_node_with_an_unread_store_joins_that_of_its_cluster() -> Result<()> {
     fs::rename(store_folder(node)?, node.dir().join("data/store-8838"))?;
     node.start();
     serves_production(node).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn members_that_are_listed_by_name_create_a_store_in_one_directory() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let builder = Cluster::builder(3).on_host("localhost");
+    let builder = builder.flag("--data-dir", &dir.path().display().to_string());
+    let cluster = builder.hold_back(1).hold_back(2).launch();
+    eventually("the first node has its folder", AGREED, || async {
+        ensure!(store(cluster.node(0)).await?["id"] != "");
+        Ok(())
+    })
+    .await;
+    cluster.nodes()[1..].iter().for_each(Node::start);
+    cluster.node(2).http().eventually_publish("g", "a", "prod").await;
+    for node in cluster.nodes() {
+        serves_production(node).await;
+        ensure!(!node.log().contains("no member reads"));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_deleted_file_of_operator_settings_is_reported_and_the_remedy_keeps_them() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    fs::remove_file(operator_file(node))?;
+    operate(node, "namespaces add east").await?;
+    prints(
+        node,
+        "status",
+        &[".redb was deleted or moved while this node runs"],
+    )
+    .await;
+    operate(node, "backup --with-hashes saved").await?;
+    node.restart();
+    node.ready().await;
+    operate(node, "restore --merge saved").await?;
+    prints(node, "namespaces", &["east"]).await;
+    prints(node, "store", &["all is well"]).await;
     Ok(())
 }

@@ -131,3 +131,35 @@ async fn after_a_stop_of_all_the_expired_tombstones_wait_for_it() -> Result<()> 
     metric_becomes(cluster.node(0), "rollcall_operator_tombstones_indexed", 0).await;
     Ok(())
 }
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_member_that_has_run_alone_since_its_own_absence_is_no_witness() -> Result<()> {
+    let clock = WallClock::prepare()?;
+    let cluster = three_nodes(&clock).flag("--gate-limit", "4s").start().await;
+    cluster.all_vote().await;
+    metric_becomes(cluster.node(2), "rollcall_lists_unconfirmed", 0).await;
+    Api::of(cluster.node(2))
+        .post("namespace?namespace=known", json!({}))
+        .await?;
+    stop(cluster.node(2)).await;
+    pass(&cluster, &clock, DAY).await?;
+    Api::of(cluster.node(0))
+        .post("namespace?namespace=missed", json!({}))
+        .await?;
+    cluster.equal(PATIENCE).await;
+    tokio::join!(stop(cluster.node(0)), stop(cluster.node(1)));
+    cluster.node(2).start();
+    cluster.ready().await;
+    pass(&cluster, &clock, 8 * DAY).await?;
+    cluster.node(0).start();
+    cluster.node(1).start();
+    cluster.ready().await;
+    cluster.equal(PATIENCE).await;
+    for node in cluster.nodes() {
+        let all = Api::of(node).all("namespaces").await?;
+        ensure!(all.iter().any(|it| it["name"] == "missed"), "{all:?}");
+        ensure!(operator_file(node, ".aside-").is_err());
+    }
+    Ok(())
+}
