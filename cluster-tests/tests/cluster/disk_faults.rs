@@ -113,7 +113,7 @@ async fn a_node_whose_disk_hangs_owns_nothing_and_serves_everybody() -> Result<(
         node.kill();
     }
     for node in [0, 1] {
-        std::fs::remove_dir_all(cluster.node(node).dir().join("data"))?;
+        std::fs::remove_file(crate::store::operator_file(cluster.node(node)))?;
     }
     for node in cluster.nodes() {
         node.start();

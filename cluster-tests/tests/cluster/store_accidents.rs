@@ -463,3 +463,34 @@ async fn one_truncated_member_file_expels_nobody() -> Result<()> {
     wipe(cluster.node(wrong))?;
     are_unharmed(&cluster, &[leader, third]).await
 }
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn without_a_quorum_an_empty_node_waits_only_while_a_ready_member_has_the_store() -> Result<()> {
+    let cluster = production(with_spare_nodes(0).flag("--gate-limit", "4s")).await;
+    let leader = settled(&cluster, &PRODUCTION).await;
+    let [stopped, survivor, empty] = [0, 1, 2].map(|n| cluster.node((leader + n) % 3));
+    are_unharmed(&cluster, &PRODUCTION).await?;
+    wipe(empty)?;
+    stopped.kill();
+    empty.start();
+    says_why(empty, "emptyStore").await;
+    let http = empty.http();
+    let beyond_the_limit = std::time::Duration::from_secs(5);
+    cluster_tests::always("it waits", beyond_the_limit, || http.unready_for("emptyStore")).await;
+    ensure!(empty.client().await.is_err());
+    ensure!(survivor.http().call(READ).await?.text == "prod");
+
+    // Service discovery goes on without the survivor, and does not stop when that returns.
+    survivor.kill();
+    empty.ready().await;
+    survivor.start();
+    cluster.ready().await;
+    ensure!(http.is_ready().await?);
+
+    empty.restart();
+    says_why(empty, "emptyStore").await;
+    stopped.start();
+    empty.ready().await;
+    are_unharmed(&cluster, &PRODUCTION).await
+}

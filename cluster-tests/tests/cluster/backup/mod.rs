@@ -310,7 +310,9 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
     for lost in &cluster.nodes()[1..] {
         lost.start();
     }
-    cluster.ready().await;
+    for lost in &cluster.nodes()[1..] {
+        crate::readiness::says_why(lost, "emptyStore").await;
+    }
 
     eventually("the survivor says what to do", FOUNDED, || async {
         let printed = rollcall(survivor, &["store"]).await?.ok()?;

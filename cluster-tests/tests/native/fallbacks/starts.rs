@@ -108,35 +108,21 @@ async fn a_cluster_without_snapshots_waits_for_the_own_providers() -> Result<()>
     waits_for_own_providers(3).await
 }
 
-/// Two nodes fail, and one of them returns with an empty disk. The third one runs all along, or starts after it.
+/// All nodes fail, and the first one returns with an empty disk.
 #[cfg(feature = "full")]
-async fn waits_for_the_store(is_survivor_late: bool) -> Result<()> {
+#[tokio::test]
+async fn an_empty_node_refuses_empty_lists_when_a_member_with_the_store_appears() -> Result<()> {
     let builder = with_dns(3)
         .flag("--gate-limit", "4s")
         .flag("--orphan-slow-extra", "0s");
     let cluster = borrowing(builder).await?;
-    let store = cluster.node(0).http().get_json("/rollcall/store").await?;
-    let mut nodes = [0, 1, 2].map(|n| cluster.node(n));
-    nodes.sort_by_key(|node| store["leader"] == node.address());
-    let [survivor, wiped, leader] = nodes;
-    wiped.kill();
-    leader.kill();
-    if is_survivor_late {
-        survivor.kill();
-    }
+    let [survivor, wiped, last] = [0, 1, 2].map(|n| cluster.node(n));
+    cluster.nodes().iter().for_each(Node::kill);
     fs::remove_dir_all(wiped.dir().join("data"))?;
     wiped.start();
     wiped.ready().await;
-    if is_survivor_late {
-        survivor.start();
-        register_in_west(wiped).await?;
-    } else {
-        wiped
-            .http()
-            .list_reply(&orders("east"), &[])
-            .await?
-            .with_status(503)?;
-    }
+    survivor.start();
+    register_in_west(wiped).await?;
     let cause = "has not joined the store";
     refuses_east(wiped, cause).await?;
     wiped
@@ -151,23 +137,11 @@ async fn waits_for_the_store(is_survivor_late: bool) -> Result<()> {
         .with_status(200)?;
     let caller = wiped.client().await?;
     ensure!(caller.subscribe(&orders("east"), "").await.is_err());
-    leader.start();
+    last.start();
     caller
         .pushed(&orders("east"), 6 * SOON, |_| Ok(()))
         .await?
         .expect(&[BORROWED])?;
     cluster.eventually_listed(&orders("north"), &[""; 0]).await;
     Ok(())
-}
-
-#[cfg(feature = "full")]
-#[tokio::test]
-async fn an_empty_node_refuses_empty_lists_until_it_has_the_store() -> Result<()> {
-    waits_for_the_store(false).await
-}
-
-#[cfg(feature = "full")]
-#[tokio::test]
-async fn an_empty_node_refuses_empty_lists_when_a_member_with_the_store_appears() -> Result<()> {
-    waits_for_the_store(true).await
 }
