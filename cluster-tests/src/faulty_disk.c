@@ -23,8 +23,8 @@ static int exists(const char *name)
     return path != NULL && access(path, F_OK) == 0;
 }
 
-/* The file that the variable names may have a word. Then only files with this word in their paths fail. */
-static int is_full_for(const char *name, int file)
+/* The file that the variable names may have a word. Then only files with this word in their paths are affected. */
+static int holds_for(const char *name, int file)
 {
     char word[64] = "", link[64], path[4096] = "";
     FILE *mark = exists(name) ? fopen(getenv(name), "re") : NULL;
@@ -46,9 +46,9 @@ static int sync_by(long call, int file)
         errno = EINVAL;
         return -1;
     }
-    while (exists("DISK_HANGS_WHILE"))
+    while (holds_for("DISK_HANGS_WHILE", file))
         usleep(5000);
-    if (is_full_for("DISK_FULL_WHILE", file)) {
+    if (holds_for("DISK_FULL_WHILE", file)) {
         errno = ENOSPC;
         return -1;
     }
@@ -59,7 +59,7 @@ static int sync_by(long call, int file)
 
 static int lacks_room(int file)
 {
-    int lacks = is_full_for("DISK_NO_ROOM_WHILE", file);
+    int lacks = holds_for("DISK_NO_ROOM_WHILE", file);
 
     if (lacks)
         errno = ENOSPC;

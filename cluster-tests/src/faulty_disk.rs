@@ -51,7 +51,15 @@ impl FaultyDisk {
     /// # Errors
     /// The directory cannot be written.
     pub fn hang(&self) -> Result<()> {
-        Ok(std::fs::write(&self.hangs_while, "")?)
+        self.hang_for("")
+    }
+
+    /// The same for files with this word in their paths.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn hang_for(&self, word: &str) -> Result<()> {
+        Ok(std::fs::write(&self.hangs_while, word)?)
     }
 
     /// Ends the hang.

@@ -59,6 +59,8 @@ mod store;
 mod store_accidents;
 #[cfg(feature = "full")]
 mod store_files;
+#[cfg(feature = "full")]
+mod store_snapshots;
 mod switches;
 mod tls;
 mod tools;
