@@ -1,11 +1,11 @@
-/* A wall clock that can be set. A process loads this library before the C library. A variable names a file with two
-   numbers of 8 bytes: the seconds by which the wall clock is ahead, and those that it has skipped together with the
-   monotonic clock. wall_clock.rs builds and uses this library. */
+/* A wall clock that can be set. A process loads this library before the C library. A variable names a file with
+   the numbers of `offsets`. wall_clock.rs builds and uses this library. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -13,9 +13,46 @@
 #include <time.h>
 #include <unistd.h>
 
+#define SECOND 1000000000
+/* As in wall_clock.rs. */
+#define SLOWDOWN 20
+
 static const volatile struct {
+    /* The seconds by which the wall clock is ahead, and those that it has skipped together with the monotonic clock. */
     int64_t ahead, skipped;
+    /* In nanoseconds: the monotonic clock is behind by `lag`, and slows down at the real time `runs_until`, unless that is 0. */
+    int64_t lag, runs_until;
 } *offsets;
+
+static int64_t nanoseconds(struct timespec time)
+{
+    return (int64_t)time.tv_sec * SECOND + time.tv_nsec;
+}
+
+static int64_t present_lag(void)
+{
+    int64_t runs_until = offsets->runs_until, slow;
+    struct timespec now;
+
+    if (runs_until == 0)
+        return 0;
+    syscall(SYS_clock_gettime, CLOCK_REALTIME, &now);
+    slow = nanoseconds(now) > runs_until ? nanoseconds(now) - runs_until : 0;
+    return offsets->lag + slow - slow / SLOWDOWN;
+}
+
+/* A lag that is read late, or between the two writes of the test, is too large. The clock must not go back then. */
+static struct timespec lagging(struct timespec real)
+{
+    static _Atomic int64_t latest;
+    int64_t time = nanoseconds(real) - present_lag(), seen = latest;
+
+    while (seen < time && !atomic_compare_exchange_weak(&latest, &seen, time))
+        ;
+    if (time < seen)
+        time = seen;
+    return (struct timespec){time / SECOND, time % SECOND};
+}
 
 __attribute__((constructor)) static void map_file(void)
 {
@@ -48,6 +85,9 @@ long syscall(long number, ...)
 
         end = *(struct timespec *)with[3];
         end.tv_sec = end.tv_sec > skipped ? end.tv_sec - skipped : 0;
+        end.tv_nsec += present_lag();
+        end.tv_sec += end.tv_nsec / SECOND;
+        end.tv_nsec %= SECOND;
         with[3] = (long)&end;
     }
     return real(number, with[0], with[1], with[2], with[3], with[4], with[5]);
@@ -61,7 +101,9 @@ int clock_gettime(clockid_t clock, struct timespec *time)
         return result;
     if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)
         time->tv_sec += offsets->ahead + offsets->skipped;
-    if (clock == CLOCK_MONOTONIC)
+    if (clock == CLOCK_MONOTONIC) {
+        *time = lagging(*time);
         time->tv_sec += offsets->skipped;
+    }
     return result;
 }

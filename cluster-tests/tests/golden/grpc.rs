@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::connection::{self, Payload, payload_of_text};
@@ -13,12 +13,13 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 use tokio::task::JoinHandle;
-use tokio::time::{timeout, timeout_at};
+use tokio::time::timeout;
 use tonic::Code;
 
 use crate::answers::Answering;
 use crate::case::{Case, numbered};
 use crate::compare::has_all_messages;
+use crate::node_clock::NodeClock;
 use crate::placeholders::shortened;
 use crate::pushes::{overtime, without_superseded};
 
@@ -207,7 +208,13 @@ impl Connection {
     ///
     /// # Errors
     /// The stream cannot be written.
-    pub(crate) async fn exchange(&mut self, case: &Case, sent: &[Value], waited: Duration) -> Result<Value> {
+    pub(crate) async fn exchange(
+        &mut self,
+        case: &Case,
+        sent: &[Value],
+        waited: Duration,
+        clock: &NodeClock,
+    ) -> Result<Value> {
         if let Some(ip) = sent.iter().find_map(|message| message["clientIp"].as_str()) {
             self.client_ip = ip.to_owned();
         }
@@ -225,15 +232,16 @@ impl Connection {
         let is_open_end = case.is_heard_whole || case.volatile.iter().any(|place| place == "/received");
         let stream = self.stream.as_mut().context("no stream")?;
         let mut messages: Vec<Value> = Vec::new();
-        let mut deadline = Instant::now() + waited;
+        let mut deadline = clock.now() + waited;
         let mut is_lingering = false;
-        while let Ok(Some(message)) =
-            timeout_at((deadline + overtime(case, &messages)).into(), stream.inbox.recv()).await
+        while let Some(Some(message)) = clock
+            .run_until(deadline + overtime(case, &messages), stream.inbox.recv())
+            .await?
         {
             messages.push(message);
             if !is_lingering && !is_open_end && recorded > 0 && has_all_messages(case, &messages) {
                 is_lingering = true;
-                deadline = deadline.min(Instant::now() + LINGER);
+                deadline = deadline.min(clock.now() + LINGER);
             }
         }
         Ok(json!({ "received": numbered(&without_superseded(case, messages)) }))

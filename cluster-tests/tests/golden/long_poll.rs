@@ -1,15 +1,16 @@
 //! A request whose answer may wait for a change, with the requests that the recorder sent while it waited.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::Result;
-use futures_util::future::try_join;
+use futures_util::future::{Either, select};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use tokio::time::{Instant, sleep_until};
 
 use crate::case::numbered;
 use crate::http::Replayer;
+use crate::node_clock::NodeClock;
 
 /// An answer within this time counts as immediate. Waits that end by time take 10 s or longer.
 const AT_ONCE: Duration = Duration::from_secs(5);
@@ -43,24 +44,35 @@ pub(crate) fn recorded(took: Duration, meanwhile: &[Meanwhile]) -> Value {
 ///
 /// # Errors
 /// The node does not answer.
-pub(crate) async fn send(http: &Replayer, request: &Value, meanwhile: &[Meanwhile]) -> Result<Value> {
-    let start = Instant::now();
+pub(crate) async fn send(
+    http: &Replayer,
+    request: &Value,
+    meanwhile: &[Meanwhile],
+    clock: &NodeClock,
+) -> Result<Value> {
+    let start = clock.now();
     let sent = Mutex::new((0, start));
     let waiting = async {
         let answer = http.send(request).await?;
         let (n_sent, last) = *sent.lock();
-        Ok::<_, anyhow::Error>((answer, waited_for(n_sent, last.elapsed())))
+        Ok::<_, anyhow::Error>((answer, waited_for(n_sent, clock.now() - last)))
     };
     let others = async {
         let mut answers = Vec::new();
         for other in meanwhile {
-            sleep_until(start + other.after).await;
-            *sent.lock() = (answers.len() + 1, Instant::now());
+            clock.sleep_until(start + other.after).await?;
+            *sent.lock() = (answers.len() + 1, clock.now());
             answers.push(http.send(&other.request).await?["response"].take());
         }
-        Ok(answers)
+        anyhow::Ok(answers)
     };
-    let ((mut answer, waited_for), answers) = try_join(waiting, others).await?;
+    let waiting = pin!(waiting);
+    let others = pin!(others);
+    let (waited, answers) = match select(waiting, others).await {
+        Either::Left((waited, others)) => (waited, others.await?),
+        Either::Right((answers, waiting)) => (clock.run_during(waiting).await, answers?),
+    };
+    let (mut answer, waited_for) = waited?;
     answer["waited_for"] = waited_for;
     answer["meanwhile"] = numbered(&answers);
     Ok(answer)

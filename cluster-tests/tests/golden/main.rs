@@ -3,7 +3,7 @@
 //! | module | what it does |
 //! |---|---|
 //! | [`files`], [`case`] | the recorded files; a recorded case |
-//! | [`schedule`] | decides when each file is replayed |
+//! | [`schedule`], [`node_clock`] | decide when each file is replayed, and when time passes for its nodes |
 //! | [`replay`], [`http`], [`long_poll`], [`grpc`], [`udp`] | send the recorded requests to our nodes |
 //! | [`recorder`], [`answers`] | what the recorder did to its connections, and what it answered to the server |
 //! | [`form`], [`zip_file`], [`placeholders`], [`logins`] | the content of requests |
@@ -27,6 +27,7 @@ mod known_differences;
 mod logins;
 mod long_poll;
 mod mutate;
+mod node_clock;
 mod placeholders;
 mod pushes;
 mod recorder;

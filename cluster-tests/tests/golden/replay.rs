@@ -1,7 +1,7 @@
 //! Runs the cases of one file in order, on new nodes.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::speed::deadline;
@@ -9,6 +9,7 @@ use cluster_tests::wait::{PAUSE, try_eventually};
 use cluster_tests::{Cluster, ClusterBuilder};
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
 use crate::case::{Call, Case};
 use crate::compare::{Comparison, compare};
@@ -17,6 +18,7 @@ use crate::grpc::Connection;
 use crate::http::{PROXY, Replayer};
 use crate::logins;
 use crate::long_poll::{self, Meanwhile};
+use crate::node_clock::NodeClock;
 use crate::placeholders::{Ids, filled};
 use crate::pushes::check_last;
 use crate::recorder::{self, Before, SET_UP};
@@ -27,10 +29,6 @@ const SETTLED_WITHIN: Duration = Duration::from_secs(2);
 
 /// In this case the recorder listened to A, and B was asked to move. So the whole time must pass.
 const LISTENED_WHOLE: &str = "A after count 2 without acks: both get a reset";
-
-/// In this file all waits count from one registration, and together end 1.7 s before its removal. So the time that the requests
-/// between them take must not add to them.
-const ON_ONE_SCHEDULE: &str = "http_v1_expiry";
 
 /// The first case of a file that was recorded on another server, and a flag of that server.
 const OTHER_SERVER: (&str, &str, [&str; 2]) = (
@@ -50,8 +48,9 @@ const BEFORE_OR_AFTER_CHECK: [&str; 3] = [
 ];
 
 /// A recorded client does not try again, so no node may refuse as overloaded.
-fn nodes(n_nodes: usize) -> ClusterBuilder {
-    Cluster::builder(n_nodes).flag("--busy-after", "0s")
+fn nodes(n_nodes: usize, clock: &NodeClock) -> ClusterBuilder {
+    let builder = Cluster::builder(n_nodes).flag("--busy-after", "0s");
+    (0..n_nodes).fold(builder, |builder, node| builder.clock(node, &clock.0))
 }
 
 /// Returns the answers to all cases of a file, with the recorded ones. Calls `before_wait` before each case that waits.
@@ -61,10 +60,11 @@ fn nodes(n_nodes: usize) -> ClusterBuilder {
 pub(crate) async fn replay(
     file: &'static str,
     cases: Vec<Case>,
+    clock: NodeClock,
     before_wait: impl Fn(),
 ) -> Result<Vec<(Case, Comparison)>> {
     let is_about_configurations = files::is_about_configurations(file);
-    let mut cluster = nodes(if file == "http_cluster_of_three" { 3 } else { 1 });
+    let mut cluster = nodes(if file == "http_cluster_of_three" { 3 } else { 1 }, &clock);
     if is_about_configurations {
         cluster = cluster.flag("--trusted-proxies", &PROXY.to_string());
     }
@@ -85,7 +85,8 @@ pub(crate) async fn replay(
         cluster,
         connections: BTreeMap::new(),
         captured: logins::made_tokens()?,
-        settles_until: Instant::now(),
+        settles_until: clock.now(),
+        clock,
     };
     if run.file == "grpc_detection" {
         // Both connections were idle for the same time.
@@ -93,7 +94,6 @@ pub(crate) async fn replay(
         run.connection("B").await?;
     }
     let mut out = Vec::new();
-    let mut last_wait_end = None;
     for mut case in cases {
         if [file, case.name.as_str()] == BEFORE_OR_AFTER_CHECK[..2] {
             case.volatile.push(BEFORE_OR_AFTER_CHECK[2].into());
@@ -101,17 +101,15 @@ pub(crate) async fn replay(
         if (file, case.name.as_str()) == (OTHER_SERVER.0, OTHER_SERVER.1) {
             let [flag, value] = OTHER_SERVER.2;
             run.connections.clear();
-            run.cluster = nodes(1).flag(flag, value).start().await;
+            run.clock = NodeClock(run.clock.0.prepare_another()?);
+            run.cluster = nodes(1, &run.clock).flag(flag, value).start().await;
             run.http = Replayer::new(run.cluster.nodes(), is_about_configurations)?;
         }
         if !case.waiting_time().is_zero() {
             before_wait();
         }
         if !case.wait.is_zero() {
-            let scheduled = last_wait_end.filter(|_| run.file == ON_ONE_SCHEDULE);
-            let end: Instant = scheduled.unwrap_or_else(Instant::now) + case.wait;
-            tokio::time::sleep_until(end.into()).await;
-            last_wait_end = Some(end);
+            run.clock.sleep(case.wait).await?;
         }
         let comparison = run.case(&case).await.unwrap_or_else(|error| {
             // A case that could not be finished differs, and the others still count.
@@ -135,6 +133,7 @@ struct Run {
     http: Replayer,
     connections: BTreeMap<String, Connection>,
     cluster: Cluster,
+    clock: NodeClock,
     /// Values of earlier answers.
     captured: Ids,
     /// Until this time the lists may still have the rows of a closed connection.
@@ -144,14 +143,15 @@ struct Run {
 impl Run {
     async fn case(&mut self, case: &Case) -> Result<Comparison> {
         for (letter, change) in recorder::before(self.file, &case.name) {
-            self.prepare(letter, change).await?;
+            let clock = self.clock.clone();
+            clock.run_during(self.prepare(letter, change)).await?;
         }
         // A query for a list just after a connection was closed is repeated. Every other query must return current data at
         // once.
         let mut comparison = self.once(case).await?;
         let is_read = !matches!(case.call, Call::Stream { .. }) && !files::is_about_configurations(self.file);
-        while is_read && !comparison.mismatches.is_empty() && Instant::now() < self.settles_until {
-            tokio::time::sleep(PAUSE).await;
+        while is_read && !comparison.mismatches.is_empty() && self.clock.now() < self.settles_until {
+            self.clock.sleep(PAUSE).await?;
             comparison = self.once(case).await?;
         }
         for (name, pointer) in &case.captured {
@@ -165,6 +165,8 @@ impl Run {
     }
 
     async fn once(&mut self, case: &Case) -> Result<Comparison> {
+        let clock = self.clock.clone();
+        clock.begin_request()?;
         match &case.call {
             Call::Http => {
                 let answer = self.http(case).await?;
@@ -179,7 +181,7 @@ impl Run {
                         request: filled(&other.request, &self.captured),
                     })
                     .collect();
-                let answer = long_poll::send(&self.http, &request, &others).await?;
+                let answer = long_poll::send(&self.http, &request, &others, &clock).await?;
                 Ok(compare(case, &answer))
             }
             Call::Udp { listened, agents } => {
@@ -189,17 +191,17 @@ impl Run {
                     answer = self.http(case).await?;
                 }
                 if agents.is_empty() {
-                    answer["received"] = self.ports.listen(case, *listened).await;
+                    answer["received"] = self.ports.listen(case, *listened, &clock).await?;
                     if case.volatile.iter().any(|place| place == "/received") {
                         check_last(case, &answer)?;
                     }
                 } else {
-                    let pushed = self.ports.pushed_agents(agents, 2, *listened).await;
+                    let pushed = self.ports.pushed_agents(agents, 2, *listened, &clock).await?;
                     answer["user_agents"] = pushed;
                 }
                 Ok(compare(case, &answer))
             }
-            Call::Acks(table) => Ok(compare(case, &udp::try_acks(&self.http, table).await?)),
+            Call::Acks(table) => Ok(compare(case, &udp::try_acks(&self.http, table, &clock).await?)),
             Call::Unary { connection } => {
                 let request = filled(&case.request, &self.captured);
                 let answer = self.connection(connection).await?.unary(&request).await;
@@ -214,10 +216,10 @@ impl Run {
                 let sent = self.announced(sent);
                 let letter = connection;
                 let connection = self.connection(letter).await?;
-                let start = Instant::now();
-                let mut answer = connection.exchange(case, &sent, *waited).await?;
+                let start = clock.now();
+                let mut answer = connection.exchange(case, &sent, *waited, &clock).await?;
                 if is_loader && case.name == LISTENED_WHOLE {
-                    tokio::time::sleep(waited.saturating_sub(start.elapsed())).await;
+                    clock.sleep_until(start + *waited).await?;
                 }
                 if is_loader && let Some(id) = answer.pointer_mut("/received/0/body/connectionId") {
                     ensure!(*id == connection.id.as_str(), "{id} is not {}", connection.id);
@@ -301,7 +303,7 @@ impl Run {
             Ok(())
         })
         .await?;
-        self.settles_until = Instant::now() + SETTLED_WITHIN;
+        self.settles_until = self.clock.now() + SETTLED_WITHIN;
         Ok(())
     }
 

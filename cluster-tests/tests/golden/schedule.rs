@@ -1,7 +1,6 @@
 //! Decides when each file is replayed.
 //!
-//! Recorded instances send no heartbeats, so a file has 15 s from a registration to its last query. Alone it needs a fraction of
-//! that, but not while all other files start their nodes and send requests too. So files take turns, and only their waits overlap.
+//! Files take turns, and only their waits overlap. So a node has a core when its timers are due.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -10,11 +9,13 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
+use cluster_tests::wall_clock::WallClock;
 
 use crate::case::Case;
 use crate::compare::Comparison;
 use crate::files;
 use crate::known_differences::KnownDifferences;
+use crate::node_clock::NodeClock;
 use crate::replay::replay;
 
 /// The cases of a file with our answers, or why the file could not be finished.
@@ -32,18 +33,20 @@ pub(crate) fn replay_all(
     let mut recordings: Vec<_> = loaded.collect::<Result<_>>()?;
     recordings.sort_by_key(|(_, cases)| Reverse(cases.iter().map(Case::waiting_time).sum::<Duration>()));
 
+    let first_clock = WallClock::prepare()?;
     let mut threads = Vec::new();
     for (file, mut cases) in recordings {
         for case in &mut cases {
             case.may_differ = differences.covers(&(file.to_owned(), case.name.clone()));
         }
+        let clock = NodeClock(first_clock.prepare_another()?);
         let (waits, turn_end) = mpsc::channel();
         // Starting and killing a node block the thread, so files share none.
         let thread = thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread()
                 .enable_all()
                 .build()?;
-            runtime.block_on(replay(file, cases, || {
+            runtime.block_on(replay(file, cases, clock, || {
                 // Nobody listens after the first wait.
                 let _ = waits.send(());
             }))

@@ -16,11 +16,11 @@ use serde_json::{Map, Value, json};
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::case::{Case, numbered};
 use crate::compare::{has_all_messages, recorded_among};
 use crate::http::Replayer;
+use crate::node_clock::NodeClock;
 use crate::pushes::{overtime, without_superseded};
 
 /// Largest datagram.
@@ -195,14 +195,20 @@ impl Ports {
 
     /// Returns the datagrams for the services of the case that arrive within this time, sorted by port. If time does
     /// not matter, it returns a little after all recorded datagrams have arrived.
-    pub(crate) async fn listen(&mut self, case: &Case, listened: Duration) -> Value {
+    pub(crate) async fn listen(
+        &mut self,
+        case: &Case,
+        listened: Duration,
+        clock: &NodeClock,
+    ) -> Result<Value> {
         let is_timed = TIMED.iter().any(|start| case.name.starts_with(start));
         let n_recorded = case.answer["received"].as_object().map_or(0, Map::len);
         let names = services(case);
         let mut datagrams = std::mem::take(&mut self.early);
-        let mut deadline = Instant::now() + listened;
-        while let Ok(Some(datagram)) =
-            timeout_at(deadline + overtime(case, &datagrams), self.came.recv()).await
+        let mut deadline = clock.now() + listened;
+        while let Some(Some(datagram)) = clock
+            .run_until(deadline + overtime(case, &datagrams), self.came.recv())
+            .await?
         {
             if names.contains(&datagram["json"]["data"]["name"]) {
                 datagrams.push(datagram);
@@ -210,7 +216,7 @@ impl Ports {
             datagrams.sort_by_key(|datagram| datagram["to"].to_string());
             let has_all = has_all_messages(case, &datagrams);
             if !is_timed && n_recorded > 0 && has_all {
-                deadline = deadline.min(Instant::now() + LINGER);
+                deadline = deadline.min(clock.now() + LINGER);
             }
         }
         let mut kept = without_superseded(case, datagrams);
@@ -223,7 +229,7 @@ impl Ports {
             kept = now.into_iter().map(|(_, datagram)| datagram).collect();
             self.early = early.into_iter().map(|(_, datagram)| datagram).collect();
         }
-        numbered(&kept)
+        Ok(numbered(&kept))
     }
 
     /// Datagrams that arrived early and were not recorded in a later case either.
@@ -238,10 +244,11 @@ impl Ports {
         agents: &[Value],
         n_hosts: usize,
         listened: Duration,
-    ) -> Value {
-        let deadline = Instant::now() + listened;
+        clock: &NodeClock,
+    ) -> Result<Value> {
+        let deadline = clock.now() + listened;
         let mut pushed = Vec::new();
-        while let Ok(Some(datagram)) = timeout_at(deadline, self.came.recv()).await {
+        while let Some(Some(datagram)) = clock.run_until(deadline, self.came.recv()).await? {
             let hosts = datagram.pointer("/json/data/hosts").and_then(Value::as_array);
             if hosts.is_some_and(|hosts| hosts.len() == n_hosts) {
                 pushed.push(datagram["to"].clone());
@@ -256,7 +263,7 @@ impl Ports {
             row["pushed"] = json!(pushed.contains(&json!(letter)));
             row
         });
-        numbered(&rows.collect::<Vec<_>>())
+        Ok(numbered(&rows.collect::<Vec<_>>()))
     }
 }
 
@@ -288,12 +295,12 @@ async fn receive(socket: &UdpSocket) -> Result<Datagram> {
 ///
 /// # Errors
 /// No datagram follows a subscription.
-pub(crate) async fn try_acks(http: &Replayer, table: &[Value]) -> Result<Value> {
-    let rows = try_join_all(table.iter().map(|row| try_ack(http, row))).await?;
+pub(crate) async fn try_acks(http: &Replayer, table: &[Value], clock: &NodeClock) -> Result<Value> {
+    let rows = try_join_all(table.iter().map(|row| try_ack(http, row, clock))).await?;
     Ok(json!({ "acks": numbered(&rows) }))
 }
 
-async fn try_ack(http: &Replayer, recorded: &Value) -> Result<Value> {
+async fn try_ack(http: &Replayer, recorded: &Value, clock: &NodeClock) -> Result<Value> {
     let name = recorded["ack"]
         .as_str()
         .context("an acknowledgement without a name")?;
@@ -304,12 +311,13 @@ async fn try_ack(http: &Replayer, recorded: &Value) -> Result<Value> {
         "headers": {"User-Agent": JAVA}});
     let answer = http.send(&request).await?;
     ensure!(answer["response"]["status"] == 200, "{name}: {answer}");
-    let first = timeout(speed::deadline(PATIENCE), receive(&socket))
-        .await
+    let first = clock
+        .run_until(clock.now() + speed::deadline(PATIENCE), receive(&socket))
+        .await?
         .context("no datagram")??;
-    let deadline = Instant::now() + REPEATED_WITHIN;
+    let deadline = clock.now() + REPEATED_WITHIN;
     if name.ends_with("3 s late") {
-        tokio::time::sleep(Duration::from_secs(3)).await;
+        clock.sleep(Duration::from_secs(3)).await?;
     }
     if let Some(bytes) = ack_of(name, &recorded["sent"], &first)? {
         let another = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await?;
@@ -321,7 +329,7 @@ async fn try_ack(http: &Replayer, recorded: &Value) -> Result<Value> {
         from.send_to(&bytes, first.from).await?;
     }
     let mut datagrams = vec![first.bytes];
-    while let Ok(datagram) = timeout_at(deadline, receive(&socket)).await {
+    while let Some(datagram) = clock.run_until(deadline, receive(&socket)).await? {
         datagrams.push(datagram?.bytes);
     }
     let mut row = recorded.clone();
@@ -372,6 +380,7 @@ mod tests {
             case("health: poll and watch, 1"),
             case("health: poll and watch, 2"),
         );
+        let clock = NodeClock(cluster_tests::wall_clock::WallClock::prepare().unwrap());
         let mut ports = Ports::new();
         ports
             .coming
@@ -379,7 +388,10 @@ mod tests {
             .unwrap();
         for case in [between, recorded] {
             ports.forget_before(case);
-            assert_eq!(ports.listen(case, Duration::ZERO).await, case.answer["received"]);
+            assert_eq!(
+                ports.listen(case, Duration::ZERO, &clock).await.unwrap(),
+                case.answer["received"]
+            );
         }
     }
 
