@@ -166,7 +166,8 @@ tier_upgrade() {
   CLUSTER_TESTS_LAST_PROGRAM=${CLUSTER_TESTS_LAST_PROGRAM:-$(release_program e44712bc)}
   CLUSTER_TESTS_0_3_PROGRAM=${CLUSTER_TESTS_0_3_PROGRAM:-$(release_program 7d551c8f)}
   CLUSTER_TESTS_0_4_PROGRAM=${CLUSTER_TESTS_0_4_PROGRAM:-$(release_program 4f144aa3)}
-  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4}_PROGRAM
+  CLUSTER_TESTS_0_5_PROGRAM=${CLUSTER_TESTS_0_5_PROGRAM:-$(release_program 9cdebdbd)}
+  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5}_PROGRAM
   with_program
   RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
     rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::

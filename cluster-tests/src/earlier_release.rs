@@ -17,6 +17,8 @@ pub enum EarlierRelease {
     V0_3,
     /// `4f144aa3`, which is 0.4.0.
     V0_4,
+    /// `9cdebdbd`, which is 0.5.0.
+    V0_5,
 }
 
 impl EarlierRelease {
@@ -31,6 +33,7 @@ impl EarlierRelease {
             EarlierRelease::Last => "CLUSTER_TESTS_LAST_PROGRAM",
             EarlierRelease::V0_3 => "CLUSTER_TESTS_0_3_PROGRAM",
             EarlierRelease::V0_4 => "CLUSTER_TESTS_0_4_PROGRAM",
+            EarlierRelease::V0_5 => "CLUSTER_TESTS_0_5_PROGRAM",
         };
         let path = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
         Ok(path.into())

@@ -1,4 +1,4 @@
-//! A full history and a compacted log beside members of 0.4.0.
+//! A full history and a compacted log beside members of 0.4.0 and 0.5.0.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -6,10 +6,22 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, binary};
+use cluster_tests::{Cluster, binary, replicas};
 
 use super::{histories_agree, make_quiet_changes, publish, shell_at, undo_quiet_changes};
 use crate::cli::shell::PATIENCE;
+
+async fn with_small_history(program: &Path) -> Cluster {
+    let builder = Cluster::builder(3).flag("--history-size", "64KiB");
+    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
+    for node in cluster.nodes() {
+        node.use_program(program);
+        node.start();
+    }
+    cluster.ready().await;
+    cluster.all_vote().await;
+    cluster
+}
 
 /// Replaces each node in turn, while another one takes publications.
 async fn roll(cluster: &Cluster, program: &Path) -> Result<()> {
@@ -61,14 +73,7 @@ async fn compact_logs(cluster: &Cluster) -> Result<()> {
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_histories_equal() -> Result<()> {
     let old = EarlierRelease::V0_4.program()?.canonicalize()?;
-    let builder = Cluster::builder(3).flag("--history-size", "64KiB");
-    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
-    for node in cluster.nodes() {
-        node.use_program(&old);
-        node.start();
-    }
-    cluster.ready().await;
-    cluster.all_vote().await;
+    let cluster = with_small_history(&old).await;
     roll(&cluster, binary::rollcall()).await?;
     compact_logs(&cluster).await?;
     publish(cluster.node(0), 0..100, 1_000).await?;
@@ -78,4 +83,22 @@ async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_historie
     histories_agree(&cluster, 65).await;
     undo_quiet_changes(cluster.node(0)).await?;
     roll(&cluster, &old).await
+}
+
+/// Members of both versions plan evictions here, and apply those of the other.
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn an_upgrade_from_0_5_under_publications_with_a_full_history_leaves_equal_replicas() -> Result<()> {
+    let old = EarlierRelease::V0_5.program()?.canonicalize()?;
+    let cluster = with_small_history(&old).await;
+    make_quiet_changes(cluster.node(0)).await?;
+    publish(cluster.node(0), 0..150, 1_000).await?;
+    histories_agree(&cluster, 65).await;
+    for program in [binary::rollcall(), &old] {
+        roll(&cluster, program).await?;
+        // Only a comparison after a restart is sure to cover the last write.
+        cluster.node(0).replace_program(program, PATIENCE).await;
+        replicas::found_equal(&cluster).await;
+    }
+    undo_quiet_changes(cluster.node(1)).await
 }
