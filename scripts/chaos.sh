@@ -2,15 +2,16 @@
 # Puts three real nodes under load and breaks them in turn, cuts the links between five, and checks every list that they return.
 # cluster-tests/src/bin/chaos/README.md has the rules and the scenarios.
 #
-#   scripts/chaos.sh                        all but --gray: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
+#   scripts/chaos.sh                        all but --gray and --flood: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
 #   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about nine minutes
 #   scripts/chaos.sh --gray                 only the gray failures, with Java clients and HAProxy; about 13 minutes
+#   scripts/chaos.sh --flood                only the floods, with Java clients and CPU quotas; about six minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
 #                                           one-way flapping slow-start; with five nodes: cut-off returning zones
 #                                           undialled-leader undialled restart-in-cut lost-origin crossed moved; gray failures:
-#                                           gray-{cut,mtu,flapping}-{leader,follower} gray-balancer
+#                                           gray-{cut,mtu,flapping}-{leader,follower} gray-balancer; flood-{all,leader,restart}
 #   scripts/chaos.sh --providers GRPC HTTP  another load
 #   scripts/chaos.sh --without-gate         nodes serve before they have loaded their data; the checker must report faults
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root
@@ -20,17 +21,19 @@
 # counts. The exit status is 0 when all are zero.
 source "$(dirname "$0")/lib.sh"
 
-args=() has_cuts=true is_gray=false sdks=(rust python-grpc)
+args=() has_cuts=true is_gray=false is_flood=false sdks=(rust python-grpc)
 while [ $# -gt 0 ]; do
   case $1 in
     --quick | --partitions) args+=("$1") has_cuts=false sdks=(python-grpc) ;;
     --figures) args+=("$1") has_cuts=false sdks=() ;;
     --gray) args+=("$1") is_gray=true sdks=() ;;
+    --flood) args+=("$1") is_flood=true sdks=() ;;
     --without-gate) args+=("$1") ;;
     --scenario | --table)
       [ $# -gt 1 ] || die "$1 needs a value"
       args+=("$1" "$2")
       [[ "$1 $2" != "--scenario gray-"* ]] || is_gray=true
+      [[ "$1 $2" != "--scenario flood-"* ]] || is_flood=true
       shift
       ;;
     --providers)
@@ -48,7 +51,7 @@ while [ $# -gt 0 ]; do
 done
 
 ROLLCALL_BIN=${ROLLCALL_BIN:-$(optimised_program)}
-[[ " ${args[*]} " == *' --figures '* ]] || CLUSTER_TESTS_FLAGS=$(with_many_threads)
+[[ " ${args[*]} " == *' --figures '* ]] || $is_flood || CLUSTER_TESTS_FLAGS=$(with_many_threads)
 export ROLLCALL_BIN CLUSTER_TESTS_FLAGS
 # The load program is optimised too, so that it is not slower than the nodes.
 [ -n "${CHAOS_BIN:-}" ] || cargo build --release --locked -p cluster-tests --bin chaos >&2
@@ -56,9 +59,9 @@ if [ ${#sdks[@]} -gt 0 ]; then
   consumers=$(scripts/clients.sh "${sdks[@]}")
   while IFS= read -r line; do args+=(--consumer "$line"); done <<<"$consumers"
 fi
-if $is_gray; then
+if $is_gray || $is_flood; then
   needs nft nftables
-  PATH=$(scripts/dns-clients.sh):$PATH
+  if $is_gray; then PATH=$(scripts/dns-clients.sh):$PATH; fi
   fleets=$(scripts/clients.sh java-1-fleet java-2-fleet)
   while IFS= read -r line; do args+=(--fleet "$line"); done <<<"$fleets"
 fi
@@ -80,6 +83,8 @@ cleanup() {
     done
     ip link del "$bridge" 2>/dev/null || true
   fi
+  # An interrupted flood leaves the cgroups of its nodes.
+  [ -z "$driver" ] || rmdir /sys/fs/cgroup/{,cpu/}rollcall-chaos-"$driver"-* 2>/dev/null || true
 }
 trap cleanup EXIT
 trap 'exit 130' INT TERM

@@ -346,6 +346,7 @@ tier_chaos() {
   with_optimised_program
   step scripts/chaos.sh
   step scripts/chaos.sh --gray
+  step scripts/chaos.sh --flood
   step counted checker_finds_nodes_that_serve_too_early
 }
 

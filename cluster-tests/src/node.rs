@@ -318,7 +318,8 @@ impl Node {
         matches!(*self.process.lock(), Process::Up(_))
     }
 
-    fn pid(&self) -> Option<u32> {
+    /// The id of the process, while it runs.
+    pub fn pid(&self) -> Option<u32> {
         match &*self.process.lock() {
             Process::Up(child) | Process::Leaving(child) => Some(child.id()),
             Process::Down => None,

@@ -40,10 +40,12 @@ pub(crate) enum Fault {
     StaleListener,
     /// `rollcall status` did not name a sick node, or did not pass without a fault.
     WrongStatus,
+    /// Without a fault of the network there was an election, or a node took itself for cut off.
+    FalseAlarm,
 }
 
 /// All kinds, in the order of tables.
-pub(crate) const FAULTS: [Fault; 12] = [
+pub(crate) const FAULTS: [Fault; 13] = [
     Fault::EmptyList,
     Fault::ShortList,
     Fault::ShortListTold,
@@ -56,6 +58,7 @@ pub(crate) const FAULTS: [Fault; 12] = [
     Fault::LateWrite,
     Fault::StaleListener,
     Fault::WrongStatus,
+    Fault::FalseAlarm,
 ];
 
 impl fmt::Display for Fault {
@@ -73,6 +76,7 @@ impl fmt::Display for Fault {
             Fault::LateWrite => "late writes",
             Fault::StaleListener => "stale listeners",
             Fault::WrongStatus => "wrong statuses",
+            Fault::FalseAlarm => "false alarms",
         })
     }
 }

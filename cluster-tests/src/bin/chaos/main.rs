@@ -1,7 +1,7 @@
 //! Puts three real nodes under load and breaks them, cuts the links between five, and checks the lists of every node all
 //! the time. `scripts/chaos.sh` starts this program. `chaos/README.md` has the rules and the scenarios.
 //!
-//! - `chaos [--quick | --partitions | --gray] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
+//! - `chaos [--quick | --partitions | --gray | --flood] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
 //!   [--consumer NAME=PROGRAM...]... [--fleet NAME=PROGRAM...]... [--table FILE]`
 //! - `chaos --figures`: runs no scenario and prints a table of measurements
 //!
@@ -36,7 +36,7 @@ use consumers::Consumer;
 use convergence::Convergence;
 use expected_lists::{ExpectedLists, Protocol, ServiceId};
 use findings::{Fault, Findings, N_NODES, Outcome};
-use gray::{GRAY_FAILURES, GrayFailure};
+use gray::{FLOODS, GRAY_FAILURES, GrayFailure};
 use network::Namespaces;
 use partitions::{PARTITIONS, Partition};
 use providers::{Provider, Role, World, all_registered};
@@ -91,20 +91,24 @@ impl Options {
             table: None,
         };
         let (mut size, mut only_partitions) = (None, false);
-        let mut only_gray = false;
+        let mut gray_groups: Vec<GrayFailure> = Vec::new();
         while let Some(arg) = args.next() {
             let mut value = || args.next().with_context(|| format!("{arg} needs a value"));
             match arg.as_str() {
                 "--quick" => options.is_quick = true,
                 "--partitions" => only_partitions = true,
-                "--gray" => only_gray = true,
+                "--gray" => gray_groups.extend(GRAY_FAILURES),
+                "--flood" => gray_groups.extend(FLOODS),
                 "--without-gate" => options.has_gate = false,
                 "--figures" => options.takes_figures = true,
                 "--scenario" => {
                     let name = value()?;
                     let scenario = SCENARIOS.into_iter().find(|scenario| scenario.name() == name);
                     let partition = PARTITIONS.into_iter().find(|partition| partition.name() == name);
-                    let gray = GRAY_FAILURES.into_iter().find(|gray| gray.name == name);
+                    let gray = GRAY_FAILURES
+                        .into_iter()
+                        .chain(FLOODS)
+                        .find(|gray| gray.name == name);
                     ensure!(
                         scenario.is_some() || gray.is_some() || partition.is_some(),
                         "no scenario is called {name}"
@@ -127,8 +131,8 @@ impl Options {
             options.n_grpc > 0 && options.n_http > 0,
             "there must be providers of both protocols"
         );
-        if only_gray && options.gray_failures.is_empty() {
-            options.gray_failures = GRAY_FAILURES.into();
+        if options.gray_failures.is_empty() {
+            options.gray_failures = gray_groups;
         }
         let can_run = |scenario: &Scenario| options.namespaces.is_some() || !scenario.needs_namespaces();
         if options.scenarios.is_empty() && options.partitions.is_empty() && options.gray_failures.is_empty() {

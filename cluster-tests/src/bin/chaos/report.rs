@@ -109,7 +109,7 @@ mod tests {
         );
         let table = table(&outcomes);
         let columns: Vec<usize> = table.lines().map(|row| row.matches('|').count()).collect();
-        assert_eq!(columns, [29; 4]);
+        assert_eq!(columns, [30; 4]);
         assert!(
             table.contains(" | 1 | 0 | 0 | 0 | 0 | 1 | 0 |") && table.contains("| 3.2 |"),
             "{table}"

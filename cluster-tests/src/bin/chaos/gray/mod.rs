@@ -3,17 +3,21 @@
 //!
 //! | file | what it has |
 //! |---|---|
-//! | `scripts` | the scenarios |
+//! | `scripts`, `flood_scripts` | the scenarios |
+//! | `flood`, `cpu_quota` | the load of a flood |
 //! | `stage` | the nodes, and the checks that scripts share |
 //! | `programs` | the Java clients and HAProxy |
 
+mod cpu_quota;
+mod flood;
+mod flood_scripts;
 mod programs;
 mod scripts;
 mod stage;
 
 use cluster_tests::Cluster;
 
-pub(crate) use self::scripts::{GRAY_FAILURES, GrayFailure};
+pub(crate) use self::scripts::{FLOODS, GRAY_FAILURES, GrayFailure};
 use self::stage::Stage;
 use crate::findings::{Fault, Findings, N_NODES, Outcome};
 use crate::network::Namespaces;
@@ -22,9 +26,13 @@ use crate::network::Namespaces;
 pub(crate) async fn perform(failure: GrayFailure, network: &Namespaces, fleets: &[String]) -> Outcome {
     eprintln!("{}: {N_NODES} nodes", failure.name);
     let builder = Cluster::builder(N_NODES.into()).in_namespaces(network.all());
-    let builder = builder
+    let mut builder = builder
         .flag("--cluster-secret", "of the chaos run")
         .flag("--operator-token-file", cluster_tests::command_line::TOKEN);
+    if failure.is_flood() {
+        // The default under a quota of up to one core. The nodes get theirs only after the start.
+        builder = builder.flag("--worker-threads", "1");
+    }
     let stage = Stage {
         name: failure.name,
         cluster: builder.start().await,

@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use cluster_tests::{Cluster, binary, reaper};
 use tempfile::TempDir;
 
-/// Name of the service and of the configuration of a fleet.
+/// The usual name of the service and of the configuration of a fleet.
 pub(super) const NAME: &str = "gray";
 /// Clients add this to the main port for gRPC.
 const GRPC_OFFSET: u16 = 1_000;
@@ -42,11 +42,11 @@ pub(super) struct Fleet {
 
 impl Fleet {
     /// Starts the program, given with its arguments, with so many clients of each role.
-    pub(super) fn start(program: &str, servers: &str, roles: &[(&str, usize)]) -> Result<Self> {
+    pub(super) fn start(program: &str, servers: &str, name: &str, roles: &[(&str, usize)]) -> Result<Self> {
         let scratch = tempfile::tempdir()?;
         let mut words = program.split(' ');
         let mut command = Command::new(words.next().context("a fleet without a program")?);
-        command.args(words).arg(servers).arg(scratch.path()).arg(NAME);
+        command.args(words).arg(servers).arg(scratch.path()).arg(name);
         command.args(roles.iter().flat_map(|(role, n)| std::iter::repeat_n(role, *n)));
         command.stdout(File::create(scratch.path().join("told"))?);
         Ok(Fleet {

@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::expected_lists::FAILED_OVER;
 use crate::findings::{Fault, Measure};
+use crate::gray::flood_scripts::{self, Flooded};
 use crate::gray::programs::{Balancer, Fleet, NAME};
 use crate::gray::stage::{PAUSE, Role, STARTED, Stage};
 
@@ -39,9 +40,10 @@ enum Script {
     Mtu(Role),
     Flapping(Role),
     Balancer,
+    Flood(Flooded),
 }
 
-/// All scenarios, in the order in which they run.
+/// The scenarios of `--gray`, in the order in which they run.
 pub(crate) const GRAY_FAILURES: [GrayFailure; 7] = [
     GrayFailure::new("gray-cut-leader", Script::Cut(Role::Leader)),
     GrayFailure::new("gray-cut-follower", Script::Cut(Role::Follower)),
@@ -52,9 +54,20 @@ pub(crate) const GRAY_FAILURES: [GrayFailure; 7] = [
     GrayFailure::new("gray-balancer", Script::Balancer),
 ];
 
+/// The scenarios of `--flood`.
+pub(crate) const FLOODS: [GrayFailure; 3] = [
+    GrayFailure::new("flood-all", Script::Flood(Flooded::All)),
+    GrayFailure::new("flood-leader", Script::Flood(Flooded::Leader)),
+    GrayFailure::new("flood-restart", Script::Flood(Flooded::AroundRestart)),
+];
+
 impl GrayFailure {
     const fn new(name: &'static str, script: Script) -> Self {
         GrayFailure { name, script }
+    }
+
+    pub(super) fn is_flood(self) -> bool {
+        matches!(self.script, Script::Flood(_))
     }
 
     pub(super) async fn play(self, stage: &Stage<'_>) -> Result<()> {
@@ -63,6 +76,7 @@ impl GrayFailure {
             Script::Mtu(role) => drop_large_packets(stage, role).await,
             Script::Flapping(role) => flap(stage, role).await,
             Script::Balancer => restart_balancer(stage).await,
+            Script::Flood(flooded) => Box::pin(flood_scripts::play(stage, flooded)).await,
         }
     }
 }

@@ -18,7 +18,7 @@ pub(super) const PAUSE: Duration = Duration::from_millis(500);
 /// Time in which clients must start.
 pub(super) const STARTED: Duration = Duration::from_secs(120);
 /// Time in which `status` must name the sick node.
-const REPORTED: Duration = Duration::from_secs(30);
+pub(super) const REPORTED: Duration = Duration::from_secs(30);
 /// Time in which `status` must pass after the repair. The node is held down for 30 s of it.
 const RECOVERED: Duration = Duration::from_secs(60);
 
@@ -77,11 +77,23 @@ impl Stage<'_> {
 
     /// Starts Java clients of this major version.
     pub(super) fn java(&self, version: u8, servers: &str, roles: &[(&str, usize)]) -> Result<Fleet> {
+        self.java_for(NAME, version, servers, roles)
+    }
+
+    /// The same for another service.
+    pub(super) fn java_for(
+        &self,
+        service: &str,
+        version: u8,
+        servers: &str,
+        roles: &[(&str, usize)],
+    ) -> Result<Fleet> {
         let name = format!("java-{version}-fleet=");
         let program = self.fleets.iter().find_map(|line| line.strip_prefix(&name));
         Fleet::start(
             program.with_context(|| format!("--fleet {name} is missing"))?,
             servers,
+            service,
             roles,
         )
     }

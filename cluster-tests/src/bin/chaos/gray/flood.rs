@@ -1,0 +1,116 @@
+//! Keeps a fixed time of work waiting at one node, whatever the speed of the program and the machine.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::connection::{Payload, payload};
+use cluster_tests::{Client, Node, Service};
+use futures_util::StreamExt;
+use futures_util::future::try_join_all;
+use futures_util::stream::FuturesUnordered;
+use tokio::time::{Instant, timeout_at};
+
+use crate::gray::cpu_quota::CpuQuota;
+
+/// The time that a query shall wait on average.
+const WANTED_WAIT: Duration = Duration::from_millis(1_500);
+/// Queries a second for which the quota of a node is chosen.
+const WANTED_RATE: f64 = 600.0;
+const MIN_CORES: f64 = 0.05;
+const MAX_CORES: f64 = 0.15;
+const N_CONNECTIONS: usize = 16;
+const OPEN_PER_CONNECTION: usize = 200;
+const MIN_OPEN: usize = 20;
+/// Time between two corrections of the number of open queries.
+const CALIBRATION_INTERVAL: Duration = Duration::from_secs(5);
+/// Queries whose CPU time gives the quota.
+const N_TRIAL_QUERIES: usize = 2_000;
+
+/// Connections that query one node for one service.
+pub(super) struct Flood {
+    address: String,
+    clients: Vec<Client>,
+    query: Payload,
+    /// CPU seconds of the node for one query.
+    cost: f64,
+}
+
+impl Flood {
+    /// Connects, and measures what a query costs.
+    pub(super) async fn prepare(node: &Node, service: &Service) -> Result<Self> {
+        let clients = try_join_all((0..N_CONNECTIONS).map(|_| node.client())).await?;
+        let query = payload("ServiceQueryRequest", &service.to_json());
+        let connection = clients[0].connection();
+        connection.call(query.clone()).await?.accepted()?;
+        let before = node.cpu_time()?;
+        for _ in 0..N_TRIAL_QUERIES / OPEN_PER_CONNECTION {
+            try_join_all((0..OPEN_PER_CONNECTION).map(|_| connection.call_raw(query.clone()))).await?;
+        }
+        Ok(Flood {
+            address: node.address(),
+            cost: (node.cpu_time()? - before).as_secs_f64() / N_TRIAL_QUERIES as f64,
+            clients,
+            query,
+        })
+    }
+
+    fn cores(&self) -> f64 {
+        (self.cost * WANTED_RATE).clamp(MIN_CORES, MAX_CORES)
+    }
+
+    /// Gives the node so little CPU time that a small flood is enough.
+    pub(super) fn limit(&self, node: &Node) -> Result<CpuQuota> {
+        CpuQuota::limit(node, self.cores())
+    }
+
+    /// Keeps as many queries open as the node serves in [`WANTED_WAIT`]. Fails if they have waited much less.
+    pub(super) async fn run(self, duration: Duration) -> Result<()> {
+        let end = Instant::now() + duration;
+        // The node has other work too.
+        let mut rate: f64 = (self.cores() / self.cost / 2.0).min(WANTED_RATE);
+        let mut open = FuturesUnordered::new();
+        let mut waits: Vec<Duration> = Vec::new();
+        while Instant::now() < end {
+            let n_wanted = (rate * WANTED_WAIT.as_secs_f64()) as usize;
+            let n_open = n_wanted.clamp(MIN_OPEN, N_CONNECTIONS * OPEN_PER_CONNECTION);
+            let mut clients = self.clients[..n_open.div_ceil(OPEN_PER_CONNECTION)]
+                .iter()
+                .cycle();
+            let round_end = end.min(Instant::now() + CALIBRATION_INTERVAL);
+            let n_before = waits.len();
+            while Instant::now() < round_end {
+                for client in clients.by_ref().take(n_open.saturating_sub(open.len())) {
+                    open.push(self.timed_query(client));
+                }
+                if let Ok(Some(wait)) = timeout_at(round_end, open.next()).await {
+                    waits.push(wait?);
+                }
+            }
+            rate = rate.midpoint((waits.len() - n_before) as f64 / CALIBRATION_INTERVAL.as_secs_f64());
+        }
+        let longest = waits.iter().max().context("no query was answered")?;
+        let mean = waits.iter().sum::<Duration>() / u32::try_from(waits.len())?;
+        eprintln!(
+            "  {} with {:.2} cores: {} queries waited {mean:.2?} on average, and {longest:.2?} at most",
+            self.address,
+            self.cores(),
+            waits.len()
+        );
+        ensure!(
+            mean > WANTED_WAIT / 2,
+            "the flood of {} was too weak",
+            self.address
+        );
+        Ok(())
+    }
+
+    async fn timed_query(&self, client: &Client) -> Result<Duration> {
+        let sent = Instant::now();
+        client
+            .connection()
+            .call_raw(self.query.clone())
+            .await
+            .context("a query of the flood")?;
+        Ok(sent.elapsed())
+    }
+}
