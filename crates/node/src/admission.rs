@@ -53,6 +53,22 @@ impl Admission {
     /// [`NodeError::Overloaded`] while the process is too far behind; [`NodeError::Full`] while a member has too little
     /// memory.
     pub fn admit(&self, call: &Call<'_>, now: Now) -> Result<Admitted, NodeError> {
+        let admitted = self.check_rights_and_state(call, now)?;
+        self.overload.check(call, now)?;
+        self.memory.check(call)?;
+        Ok(admitted)
+    }
+
+    /// Admits the set-up of a connection, also under overload: the server check before it is the place for that refusal. A
+    /// set-up has no error response, so a Java client would wait for 5 s, and later leave its next node too.
+    pub(crate) fn admit_setup(&self, now: Now) -> Result<(), NodeError> {
+        let call = Call::without_subject(CallChannel::Newcomer, Verb::Connect);
+        self.check_rights_and_state(&call, now)?;
+        self.memory.check(&call)
+    }
+
+    #[inline]
+    fn check_rights_and_state(&self, call: &Call<'_>, now: Now) -> Result<Admitted, NodeError> {
         let admitted = self.context.rights.check(call, now)?;
         let stage = match self.context.rights.is_waiting() {
             true => Stage::Starting,
@@ -76,8 +92,6 @@ impl Admission {
             return Err(NodeError::Leaving);
         }
         check_switches(call, &self.switches.effective())?;
-        self.overload.check(call, now)?;
-        self.memory.check(call)?;
         Ok(admitted)
     }
 

@@ -121,7 +121,8 @@ pub struct NodeConfig {
     pub faults: Faults,
     /// Longest time that a ready task may wait before the process counts as too far behind; 0 for any. Default 0.
     pub busy_after: Millis,
-    /// Wait up to which such a process still serves reads and writes. Default 0.
+    /// Has no effect; released code may name it.
+    #[doc(hidden)]
     pub request_wait: Millis,
     /// Time between two beats of an HTTP client, unless the metadata of its instance sets another. Default 5 s.
     pub beat_interval: Millis,

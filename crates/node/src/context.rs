@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::registry::WriteRules;
-use rollcall_core::{Limits, MemberId, Registry};
+use rollcall_core::{Limits, MemberId, Millis, Now, Registry};
 use rollcall_distro::{DistroConfig, Engine};
 
 use crate::config::NodeConfig;
+use crate::overload::Overload;
 use crate::rights::Rights;
 
 /// The settings of a node, its registry, and its side of the replication.
@@ -17,6 +18,7 @@ pub(crate) struct NodeContext {
     pub(crate) registry: Arc<Registry>,
     pub(crate) engine: Engine,
     pub(crate) rights: Rights,
+    pub(crate) overload: Arc<Overload>,
     /// True while the cluster has a store whose data this node has never got.
     pub(crate) awaits_store: AtomicBool,
 }
@@ -24,6 +26,11 @@ pub(crate) struct NodeContext {
 impl NodeContext {
     pub(crate) fn awaits_store(&self) -> bool {
         self.awaits_store.load(Ordering::Acquire)
+    }
+
+    /// True when clients may have given this node up within this time, because it stood still or was too slow.
+    pub(crate) fn was_unresponsive(&self, now: Now, within: Millis) -> bool {
+        self.engine.has_stood_still(now, within) || self.overload.had_timeouts(now, within)
     }
 
     /// The rules for everything that clients and operators write.
@@ -35,7 +42,7 @@ impl NodeContext {
     }
 
     /// Creates the context of a process that starts now. `boot` is a random number that identifies this process.
-    pub(crate) fn new(config: NodeConfig, boot: u64, now: rollcall_core::Now) -> Arc<Self> {
+    pub(crate) fn new(config: NodeConfig, boot: u64, now: Now) -> Arc<Self> {
         let me = MemberId::of(&config.self_address);
         let registry = Arc::new(Registry::new(me, config.seed, config.answer_budget, now.mono));
         let distro = DistroConfig {
@@ -61,6 +68,7 @@ impl NodeContext {
             engine: Engine::new(distro, registry.clone(), boot, now),
             registry,
             rights: Rights::new(&config),
+            overload: Arc::new(Overload::new(config.busy_after)),
             awaits_store: AtomicBool::new(false),
             limits: Arc::new(Limits::with(&config.limits)),
             config,

@@ -13,7 +13,6 @@ use rollcall_distro::{Effect, Report, ServingSource, Stage};
 
 use crate::action::{Action, Actions};
 use crate::admission::Admission;
-use crate::call::{Call, CallChannel, Verb};
 use crate::cleaning_schedule::Cleaning;
 use crate::clients::Clients;
 use crate::clients::close_reason::CloseReason;
@@ -126,10 +125,7 @@ impl Node {
     pub fn new(config: NodeConfig, boot: u64, now: Now) -> Self {
         let seed = config.seed ^ boot;
         let context = NodeContext::new(config, boot, now);
-        let overload = Arc::new(Overload::new(
-            context.config.busy_after,
-            context.config.request_wait,
-        ));
+        let overload = context.overload.clone();
         let memory = Arc::new(Memory::new(&context));
         let connections = Arc::new(Connections::new(&context.config));
         let switches = Arc::new(Switches::new(&context));
@@ -282,14 +278,13 @@ impl Node {
     /// Opens a connection for a client.
     ///
     /// # Errors
-    /// The errors of [`Admission::admit`], and [`NodeError::TooManyConnections`].
+    /// The errors of [`Admission::admit`] except overload, and [`NodeError::TooManyConnections`].
     pub fn open_connection(
         &self,
         info: ConnectionInfo,
         turn: &mut Turn<'_>,
     ) -> Result<ConnectionId, NodeError> {
-        let call = Call::without_subject(CallChannel::Newcomer, Verb::Connect);
-        self.door.admit(&call, turn.now)?;
+        self.door.admit_setup(turn.now)?;
         let id = self.clients.open(info, turn)?;
         self.health.watch(id, turn.now);
         Ok(id)

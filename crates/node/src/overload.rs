@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rollcall_core::metrics::{Family, Value};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Micros, Millis, Now};
 
 use crate::call::{Call, Surface, Verb};
@@ -14,6 +15,21 @@ use crate::turn::Turn;
 const NEWCOMERS_AFTER: Millis = Millis(300);
 /// Time for which tasks must wait too long before the node refuses reads and writes.
 const WORK_AFTER: Millis = Millis(2_000);
+/// Wait above which requests may take longer than the 3 s that clients allow.
+const TIMEOUT_THRESHOLD: Millis = Millis(2_000);
+/// Time with waits above [`REPORT_THRESHOLD`] after which shorter ones count too. Connecting passes the queue many times, and
+/// a Java client whose former node ends meanwhile leaves its new connection again.
+const SLOW_CONNECT_DELAY: Millis = Millis(3_000);
+/// Wait above which a silent client says nothing: its signs of life may be in the queue.
+const UNHEARD_THRESHOLD: Millis = Millis(2_900);
+/// Wait above which operators hear of an overload, if it lasts.
+const REPORT_THRESHOLD: Millis = Millis(200);
+/// Time for which it must last.
+const REPORT_DELAY: Millis = Millis(10_000);
+/// Longest time with short waits until that report ends.
+const RECOVERY_DELAY: Millis = Millis(5_000);
+/// Longest time that one measurement stands for, so that a paused process is not overloaded.
+const MAX_SAMPLE_INTERVAL: Millis = Millis(1_000);
 
 /// Decides whether the process is too far behind. The server measures how long a ready task waits until it runs.
 ///
@@ -23,22 +39,46 @@ const WORK_AFTER: Millis = Millis(2_000);
 pub struct Overload {
     /// Longest wait that is not too long; 0 for no limit.
     limit: Millis,
-    /// Wait up to which reads and writes pass all the same. A refusal costs nearly as much, and its client comes again.
-    request_wait: Millis,
     /// The last wait, in microseconds.
     wait: AtomicU64,
     /// Time since which every wait has been too long; 0 when the last wait was short.
     behind_since: AtomicU64,
+    history: Mutex<History>,
     refused: Count,
 }
 
+/// What the waits so far add up to.
+#[derive(Debug, Default)]
+struct History {
+    last_sample: Millis,
+    /// Rises with the time above [`REPORT_THRESHOLD`], and falls with the time below.
+    pressure: Millis,
+    /// When the node was last too slow for clients.
+    last_timeout: Option<Millis>,
+}
+
+impl History {
+    fn add(&mut self, wait: Millis, now: Millis) {
+        let elapsed = now.since(self.last_sample).min(MAX_SAMPLE_INTERVAL);
+        self.last_sample = now;
+        self.pressure = if wait > REPORT_THRESHOLD {
+            (self.pressure + elapsed).min(REPORT_DELAY + RECOVERY_DELAY)
+        } else {
+            Millis(self.pressure.0.saturating_sub(elapsed.0))
+        };
+        if wait > TIMEOUT_THRESHOLD || self.pressure > SLOW_CONNECT_DELAY {
+            self.last_timeout = Some(now);
+        }
+    }
+}
+
 impl Overload {
-    pub(crate) fn new(limit: Millis, request_wait: Millis) -> Self {
+    pub(crate) fn new(limit: Millis) -> Self {
         Overload {
             limit,
-            request_wait,
             wait: AtomicU64::new(0),
             behind_since: AtomicU64::new(0),
+            history: Mutex::default(),
             refused: Count::default(),
         }
     }
@@ -46,12 +86,34 @@ impl Overload {
     /// Notes how long a ready task waited until it ran. The server measures this several times a second.
     pub fn note_wait(&self, wait: Micros, now: Now) {
         self.wait.store(wait.0, Ordering::Relaxed);
+        self.history.lock().add(self.wait(), now.mono);
         let is_long = self.limit > Millis(0) && wait.0 > self.limit.0 * 1_000;
         if !is_long {
             self.behind_since.store(0, Ordering::Relaxed);
         } else if self.behind_since.load(Ordering::Relaxed) == 0 {
             self.behind_since.store(now.mono.0.max(1), Ordering::Relaxed);
         }
+    }
+
+    /// Notes that a task has waited for so long, and still does. That does not show that waits have become shorter.
+    pub fn note_unfinished_wait(&self, wait: Micros, now: Now) {
+        self.note_wait(Micros(wait.0.max(self.wait.load(Ordering::Relaxed))), now);
+    }
+
+    /// The last wait.
+    pub fn wait(&self) -> Millis {
+        Millis(self.wait.load(Ordering::Relaxed) / 1_000)
+    }
+
+    /// True while the node cannot tell silent clients from those that wait.
+    pub(crate) fn hides_clients(&self) -> bool {
+        self.wait() > UNHEARD_THRESHOLD
+    }
+
+    /// True when requests or moves of clients may have timed out within this time.
+    pub(crate) fn had_timeouts(&self, now: Now, within: Millis) -> bool {
+        let last = self.history.lock().last_timeout;
+        last.is_some_and(|last| now.mono.since(last) <= within)
     }
 
     /// True when the last wait was too long.
@@ -70,7 +132,6 @@ impl Overload {
         }
         let patience = match call.verb {
             Verb::Connect => NEWCOMERS_AFTER,
-            _ if self.wait.load(Ordering::Relaxed) <= self.request_wait.0 * 1_000 => return Ok(()),
             Verb::Read | Verb::Subscribe | Verb::Write | Verb::Propose => WORK_AFTER,
             Verb::Renew | Verb::Unsubscribe | Verb::Remove | Verb::Operate => return Ok(()),
         };
@@ -98,6 +159,11 @@ impl Component for Overload {
             "rollcall_task_wait_microseconds",
             "Deprecated: the same as rollcall_task_wait_seconds, in microseconds",
             wait.0 as usize,
+        );
+        out.flag(
+            "rollcall_overloaded",
+            "1 while ready tasks have mostly waited longer than 0.2 s, for 10 s or more",
+            self.history.lock().pressure > REPORT_DELAY,
         );
         out.counter(
             "rollcall_busy_refused",
@@ -140,7 +206,7 @@ mod tests {
 
     #[test]
     fn newcomers_are_refused_first_then_work_and_never_signs_of_life() {
-        let overload = Overload::new(Millis(200), Millis(200));
+        let overload = Overload::new(Millis(200));
         let long = Micros(200_001);
         overload.note_wait(long, at(1_000));
         assert_eq!(passing(&overload, Surface::Clients, 1_299).len(), 6);
@@ -165,23 +231,18 @@ mod tests {
 
     #[test]
     fn without_a_limit_nobody_is_refused() {
-        let overload = Overload::new(Millis(0), Millis(0));
+        let overload = Overload::new(Millis(0));
         overload.note_wait(Micros(60_000_000), at(1_000));
         assert_eq!(passing(&overload, Surface::Clients, 90_000).len(), 6);
     }
 
     #[test]
-    fn requests_wait_while_their_deadline_allows_it() {
-        let overload = Overload::new(Millis(200), Millis(2_000));
-        overload.note_wait(Micros(2_000_000), at(1_000));
-        assert_eq!(
-            passing(&overload, Surface::Clients, 60_000),
-            ["renew", "read", "write", "remove", "operate"]
-        );
-        overload.note_wait(Micros(2_000_001), at(60_000));
-        assert_eq!(
-            passing(&overload, Surface::Clients, 60_000),
-            ["renew", "remove", "operate"]
-        );
+    fn an_unfinished_wait_does_not_end_an_overload() {
+        let overload = Overload::new(Millis(200));
+        overload.note_wait(Micros(900_000), at(1_000));
+        overload.note_unfinished_wait(Micros(50_000), at(1_100));
+        assert!(overload.is_behind());
+        overload.note_unfinished_wait(Micros(950_000), at(2_000));
+        assert_eq!(overload.wait(), Millis(950));
     }
 }

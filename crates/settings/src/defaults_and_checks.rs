@@ -233,10 +233,6 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
         .or(for_all)
         .unwrap_or(node.nacos_override_life);
     node.override_life = node.override_life.max(node.nacos_override_life);
-    // Clients give up after 3 s.
-    node.request_wait = draft
-        .given("busy_after")
-        .map_or(Millis::secs(2), |_| node.busy_after);
     if data_dir(draft).is_some() {
         node.copy_period = draft.storage.ephemeral_copy;
     } else if draft.given("ephemeral_copy").is_some() && draft.storage.ephemeral_copy > Millis(0) {

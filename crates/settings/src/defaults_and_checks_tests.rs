@@ -462,7 +462,7 @@ fn defaults_with_an_effect(base: &[(&str, &str)]) -> Vec<&'static str> {
 }
 
 #[test]
-fn giving_a_default_changes_nothing_but_for_busy_after_and_override_life() {
+fn giving_a_default_changes_nothing_but_for_override_life() {
     let all_features = [
         ("console_port", "8080"),
         ("dns_port", "5353"),
@@ -475,14 +475,11 @@ fn giving_a_default_changes_nothing_but_for_busy_after_and_override_life() {
         ("oidc_issuer", "http://127.0.0.1"),
         ("oidc_client_id", "rollcall"),
     ];
-    assert_eq!(
-        defaults_with_an_effect(&all_features),
-        ["busy_after", "override_life"]
-    );
+    assert_eq!(defaults_with_an_effect(&all_features), ["override_life"]);
     // Whoever requires certificates without a CA must hear that none would be checked.
     assert_eq!(
         defaults_with_an_effect(&[]),
-        ["tls_client_certificates", "busy_after", "override_life"]
+        ["tls_client_certificates", "override_life"]
     );
 }
 

@@ -5,7 +5,7 @@
 //! | the client has left, or was silent for too long | not at all |
 //! | something between dropped many connections together | until their clients have registered again, or [`RECONNECT_GRACE`]; [`EXTENDED_RECONNECT_GRACE`] if the clients are coming back |
 //! | it dropped most connections of this node | until their clients have registered again, or the time of orphans |
-//! | the client moves to another member, or this node stood still or refuses reads | until they are registered there, or the time of orphans |
+//! | the client moves to another member, or this node stood still, was too slow or refuses reads | until they are registered there, or the time of orphans |
 //! | a client that returns slowly is changing its connection | the same |
 //! | this node has cut the client off | until they are registered again, or the client has been silent for `drop_after` |
 //!
@@ -205,7 +205,7 @@ impl Departures {
             // A client may leave a node that refuses its reads.
             || self.context.engine.serving_source() == ServingSource::Nothing
             || self.context.config.faults.has(Fault::LateDeparture)
-            || self.context.engine.has_stood_still(now, MOVE_WINDOW);
+            || self.context.was_unresponsive(now, MOVE_WINDOW);
         let burst = (ending.cause == Cause::ConnectionClosed).then(|| {
             self.bursts
                 .lock()

@@ -52,8 +52,7 @@ impl Configurations {
 
     /// True when clients leave because of this node.
     fn drives_clients_away(&self, now: Now) -> bool {
-        let engine = &self.context.engine;
-        engine.is_leaving() || engine.has_stood_still(now, MOVE_WINDOW)
+        self.context.engine.is_leaving() || self.context.was_unresponsive(now, MOVE_WINDOW)
     }
 
     /// Keeps traces of the contents of these rollouts from now on, and of no others.

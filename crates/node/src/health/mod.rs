@@ -108,6 +108,9 @@ impl Health {
 
 impl Component for Health {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        if self.context.overload.hides_clients() {
+            return None;
+        }
         let judges_beats = self.switches.effective().judges_beats;
         let due = [
             self.expire_beats(turn),

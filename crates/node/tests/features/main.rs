@@ -22,6 +22,7 @@ mod mirrored_rows;
 mod moving;
 mod moving_by_operators;
 mod new_subscriptions;
+mod overload;
 mod override_expiry;
 mod pushing;
 mod quotas;

@@ -28,10 +28,9 @@ topic! {
          limit";
     answer_budget: usize = value "64MiB", "size", size,
         "memory for encoded responses. With it a list is encoded only once per change";
-    busy_after: Millis = value "200ms", "time", time,
+    busy_after: Millis = value "2s", "time", time,
         "overload limit: the time that tasks wait before they run. When every task waits longer, the node refuses new \
-         connections after 0.3 s, and after 2 s also registrations, subscriptions and queries. Unless you give the \
-         setting, it refuses these requests only when tasks wait longer than 2 s, because clients wait for 3 s. It never \
+         connections after 0.3 s, and after 2 s also registrations, subscriptions and queries. It never \
          refuses heartbeats, removals and health checks. 0s never refuses anything";
 }
 
