@@ -55,14 +55,22 @@ const QUESTIONS: &[Row] = &[
     row::<cluster::store::StoreView>(),
 ];
 
+/// The questions that do not wait behind clients: without their answers, `status` would blame the network.
+const WITH_PRIORITY: [&str; 2] = [cluster::health::Echo::NAME, cluster::health::Report::NAME];
+
 /// Answers the questions of other members from now on, also `further` ones of the crates above.
 pub fn serve(app: &Application, peers: &Peers, further: &'static [Row]) {
     let app = app.clone();
     peers.answer_typed_questions_with(move |query| {
         let (name, argument) = query.split_once('=').unwrap_or_default();
-        match QUESTIONS.iter().chain(further).find(|(known, _)| *known == name) {
-            Some((_, answer)) => answer(app.clone(), argument.to_owned()),
-            None => Box::pin(async { None }),
+        let Some((_, answer)) = QUESTIONS.iter().chain(further).find(|(known, _)| *known == name) else {
+            return Box::pin(async { None });
+        };
+        let answering = answer(app.clone(), argument.to_owned());
+        if WITH_PRIORITY.contains(&name) {
+            return answering;
         }
+        let tasks = app.executor().priority_tasks();
+        Box::pin(async move { tasks.run_on_workers(answering).await.flatten() })
     });
 }

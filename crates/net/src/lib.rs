@@ -5,6 +5,8 @@ pub mod caller_address;
 pub mod client_connection;
 pub mod listen;
 pub mod log_pause;
+pub mod priority;
+pub mod priority_sockets;
 pub mod proxy_faults;
 pub mod sockets;
 pub mod tls;

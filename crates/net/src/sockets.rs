@@ -14,6 +14,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tracing::{info, warn};
 
+use crate::priority::PriorityTasks;
+
 /// Keepalive for clients: the time without data before the first probe of the kernel, and the time between two probes.
 const CLIENT_KEEPALIVE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(10));
 /// Keepalive for members, with the same two times.
@@ -57,6 +59,11 @@ pub trait Listener: Send + Sync + 'static {
     /// # Errors
     /// The error of the network.
     fn local_addr(&self) -> io::Result<SocketAddr>;
+
+    /// The tasks with which its connections can move. By default they cannot.
+    fn priority_tasks(&self) -> PriorityTasks {
+        PriorityTasks::default()
+    }
 }
 
 impl Listener for TcpListener {
@@ -129,14 +136,16 @@ impl Dialer for Tcp {
     }
 
     fn connect(&self, address: SocketAddr) -> Dialing<'_, Dialed> {
-        Box::pin(async move {
-            let stream = TcpStream::connect(address).await?;
-            let _ = stream.set_nodelay(true); // Without this, the connection is only slower.
-            let _ = set_user_timeout(&stream, MEMBER_SILENCE);
-            keep_alive(&stream, MEMBER_KEEPALIVE);
-            Ok(Box::new(stream) as Dialed)
-        })
+        Box::pin(async move { Ok(Box::new(connect_to_member(address).await?) as Dialed) })
     }
+}
+
+pub(crate) async fn connect_to_member(address: SocketAddr) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect(address).await?;
+    let _ = stream.set_nodelay(true); // Without this, the connection is only slower.
+    let _ = set_user_timeout(&stream, MEMBER_SILENCE);
+    keep_alive(&stream, MEMBER_KEEPALIVE);
+    Ok(stream)
 }
 
 fn keep_alive(stream: &TcpStream, (idle, interval): (Duration, Duration)) {

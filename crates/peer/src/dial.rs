@@ -13,8 +13,9 @@ use hyper::body::Incoming;
 use hyper::rt::{Read, ReadBufCursor, Write};
 use hyper_util::client::legacy;
 use hyper_util::client::legacy::connect::{CaptureConnection, Connected, Connection, capture_connection};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use parking_lot::Mutex;
+use rollcall_net::priority::PriorityTasks;
 use rollcall_net::sockets::{Dialed, Dialer};
 use rollcall_wire::peer_pb::distro_client::DistroClient;
 use tonic::transport::{Channel, Endpoint};
@@ -69,13 +70,14 @@ pub(crate) async fn connect(network: &dyn Dialer, target: &str) -> Result<Dialed
 }
 
 /// A client on an open connection. The client never opens another connection.
-pub(crate) async fn client(stream: Dialed) -> Result<Client, DialError> {
+pub(crate) async fn client(stream: Dialed, tasks: PriorityTasks) -> Result<Client, DialError> {
     let once = Arc::new(Mutex::new(Some(TokioIo::new(stream))));
     let connector = service_fn(move |_| {
         let stream = once.lock().take();
         async move { stream.ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected)) }
     });
     let channel = Endpoint::from_static("http://member.rollcall")
+        .executor(tasks)
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .connect_with_connector(connector)
@@ -90,8 +92,8 @@ const IDLE: Duration = Duration::from_secs(30);
 pub(crate) type HttpClient = legacy::Client<Connector, Full<Bytes>>;
 
 /// Creates the HTTP/1.1 client for all members.
-pub(crate) fn http_client(connector: Connector) -> HttpClient {
-    legacy::Client::builder(TokioExecutor::new())
+pub(crate) fn http_client(connector: Connector, tasks: PriorityTasks) -> HttpClient {
+    legacy::Client::builder(tasks)
         .pool_timer(TokioTimer::new())
         .pool_idle_timeout(IDLE)
         .pool_max_idle_per_host(FORWARDS_AT_ONCE)
@@ -218,7 +220,7 @@ mod tests {
                 });
             }
         });
-        let client = http_client(Connector(Arc::new(Tcp)));
+        let client = http_client(Connector(Arc::new(Tcp)), PriorityTasks::default());
         for expected in [401, 404, 200, 200] {
             let request = Request::get(&url).body(Full::default()).unwrap();
             assert_eq!(send(&client, request).await.unwrap().0.status(), expected);

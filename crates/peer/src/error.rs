@@ -82,4 +82,6 @@ pub(crate) enum RequestError {
     Broken(Box<dyn std::error::Error + Send + Sync>),
     #[error("the answer does not prove the cluster secret")]
     Unproven,
+    #[error("the task of the request has ended")]
+    Aborted,
 }

@@ -1,7 +1,7 @@
 //! The state that all tasks of this crate share. Starts no task and sends nothing.
 
 use std::collections::HashMap;
-use std::sync::atomic::AtomicU32;
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -9,10 +9,11 @@ use futures_util::future::BoxFuture;
 use http::Request;
 use parking_lot::{Mutex, RwLock};
 use rollcall_consensus::Store;
-use rollcall_core::{MemberId, Now};
+use rollcall_core::{MemberId, Millis, Now};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::Answering;
 use rollcall_net::listen::bytes_in_flight::RequestBody;
+use rollcall_net::priority::PriorityTasks;
 use rollcall_node::{Node, Turn};
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
@@ -20,7 +21,7 @@ use tokio::sync::{Notify, Semaphore, SetOnce, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::PeerConfig;
-use crate::dial::{Client, HttpClient};
+use crate::dial::{self, Client, DialError, HttpClient};
 use crate::discovery::link_sources::LinkSources;
 use crate::error::{AddressTaken, PeerError};
 use crate::forward_queue::ForwardQueue;
@@ -31,6 +32,9 @@ use crate::link::accepted::InboundLinks;
 use crate::metrics::PeerCounts;
 use crate::protocol::FORWARDS_AT_ONCE;
 use crate::repeated_failures::News;
+
+/// Time after a reply for which its link counts as working.
+const WORKING_LINK_WINDOW: Millis = Millis(1_000);
 
 /// The links of this member to its peers, and all that their tasks need.
 pub(crate) struct Peering {
@@ -54,7 +58,11 @@ pub(crate) struct Peering {
     /// Refused handshakes and probes of other members, by sender.
     pub(crate) refused: News,
     pub(crate) network: Arc<LinkSources>,
+    /// Runs the peer port, links, probes and the questions of this node.
+    pub(crate) priority: PriorityTasks,
+    /// For forwarded writes, which wait their turn like their clients.
     pub(crate) http: HttpClient,
+    pub(crate) question_http: HttpClient,
     /// For Raft messages. A connection is served by the runtime that has opened it, and the store has its own.
     pub(crate) store_http: HttpClient,
     pub(crate) metrics: PeerCounts,
@@ -100,6 +108,10 @@ pub(crate) struct Peer {
     pub(crate) awake: Notify,
     /// Raised to close the link and open it again.
     pub(crate) redial: watch::Sender<u64>,
+    /// The epoch of this member in the last handshake.
+    pub(crate) link_epoch: AtomicU64,
+    /// When the open link has last brought a reply.
+    pub(crate) last_reply: Mutex<Option<Millis>>,
     /// Open connection for probes.
     pub(crate) probe_client: Mutex<Option<Client>>,
     /// Number of missed probes in a row. A refused connection counts as the largest allowed number.
@@ -123,11 +135,26 @@ impl Peering {
         self.executor.now()
     }
 
+    /// Opens a connection for a link or for probes. The caller sets the time limit.
+    pub(crate) async fn connect(&self, peer: &Peer) -> Result<Client, DialError> {
+        let stream = dial::connect(&*self.network, &peer.target).await?;
+        dial::client(stream, self.priority.clone()).await
+    }
+
     /// Ends the links with a member whose clock is ahead, as all members follow the fastest clock. New links compare the
     /// clocks first.
     pub(crate) fn end_links(&self, member: MemberId) {
         self.inbound.end(member);
         if let Some(peer) = self.peer(member) {
+            peer.redial();
+        }
+    }
+
+    /// Opens a new link to `peer`, unless the present one carries data and has the present epoch.
+    pub(crate) fn redial_unless_working(&self, peer: &Peer) {
+        let last_reply = *peer.last_reply.lock();
+        let is_working = last_reply.is_some_and(|last| self.now().mono.since(last) <= WORKING_LINK_WINDOW);
+        if !is_working || peer.link_epoch.load(Ordering::SeqCst) != self.node.peers.hello().epoch {
             peer.redial();
         }
     }
@@ -147,6 +174,8 @@ impl Peer {
             ready: Notify::new(),
             awake: Notify::new(),
             redial: watch::Sender::new(0),
+            link_epoch: AtomicU64::new(0),
+            last_reply: Mutex::new(None),
             probe_client: Mutex::new(None),
             missed: AtomicU32::new(0),
             session: Mutex::new(None),

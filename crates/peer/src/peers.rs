@@ -12,6 +12,7 @@ use rollcall_core::events::Author;
 use rollcall_core::{MemberId, Metrics};
 use rollcall_distro::message::{Forward, Probe};
 use rollcall_net::listen::App;
+use rollcall_net::priority::PriorityTasks;
 use rollcall_net::sockets::{Dialer, Listener};
 use rollcall_node::action::ForwardId;
 use rollcall_outbound::RequestError;
@@ -84,17 +85,25 @@ impl PeerLinks for Peers {
 
     fn redial(&self, member: MemberId) {
         if let Some(peer) = self.0.peer(member) {
-            peer.redial();
+            self.0.redial_unless_working(&peer);
             peer.awake.notify_one();
         }
     }
 
     fn forward(&self, id: ForwardId, to: MemberId, forward: Forward, by: Option<Arc<Author>>) {
+        let _workers = self.0.priority.enter_workers();
         forwarded_writes::send(&self.0, id, to, forward, by.as_deref());
     }
 
     fn probe(&self, to: MemberId, probe: Probe) {
-        tokio::spawn(SUPERVISOR.job("a probe of a member", probe::ask(self.0.clone(), to, probe)));
+        let asking = probe::ask(self.0.clone(), to, probe);
+        self.0
+            .priority
+            .spawn(SUPERVISOR.job("a probe of a member", asking));
+    }
+
+    fn priority_tasks(&self) -> PriorityTasks {
+        self.0.priority.clone()
     }
 }
 
@@ -130,6 +139,7 @@ impl Peers {
         let node = executor.node().clone();
         let address = SmolStr::new(node.peers.hello().member);
         let target = routes.target(&address)?;
+        let priority = listener.priority_tasks();
         let peering = Arc::new(Peering {
             own: Peer::new(MemberId::of(&address), address, target, shutdown.child_token()),
             taken: SetOnce::new(),
@@ -150,8 +160,10 @@ impl Peers {
             inbound: InboundLinks::default(),
             sessions: Sessions::default(),
             refused: News::default(),
-            http: dial::http_client(Connector(network.clone())),
-            store_http: dial::http_client(Connector(network.clone())),
+            priority: priority.clone(),
+            http: dial::http_client(Connector(network.clone()), PriorityTasks::default()),
+            question_http: dial::http_client(Connector(network.clone()), priority.clone()),
+            store_http: dial::http_client(Connector(network.clone()), PriorityTasks::default()),
             network,
             metrics: PeerCounts::default(),
             shutdown,
@@ -161,9 +173,10 @@ impl Peers {
         let guard = config
             .only_listed_members
             .then(|| ListedMembersOnly::start(&peering));
-        tokio::spawn(SUPERVISOR.service("the peer port", serve::run(peering.clone(), listener, guard, tls)));
+        priority
+            .spawn(SUPERVISOR.service("the peer port", serve::run(peering.clone(), listener, guard, tls)));
         let watch = own_address::Watch::begin(peering.clone()).await?;
-        tokio::spawn(SUPERVISOR.job("the advertised address", watch.run()));
+        priority.spawn(SUPERVISOR.job("the advertised address", watch.run()));
         for (member, address) in peering.node.peers.all() {
             started.add(member, address)?;
         }
@@ -177,7 +190,9 @@ impl Peers {
         if let Some(former) = self.0.peers.write().insert(member, peer.clone()) {
             former.gone.cancel();
         }
-        tokio::spawn(SUPERVISOR.job("a link to a member", outbound::run(self.0.clone(), peer)));
+        self.0
+            .priority
+            .spawn(SUPERVISOR.job("a link to a member", outbound::run(self.0.clone(), peer)));
         Ok(())
     }
 
@@ -225,6 +240,7 @@ impl Peers {
     }
 
     /// Lets `answer` answer the queries of [`Peers::ask`]. It returns `None` for a question that it does not know.
+    /// It runs with priority, so it must leave all but small answers to the workers.
     pub fn answer_typed_questions_with(
         &self,
         answer: impl Fn(String) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync + 'static,

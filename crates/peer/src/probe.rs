@@ -20,7 +20,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Status};
 use tracing::{debug, info, warn};
 
-use crate::dial::{self, Client, DialError};
+use crate::dial::{Client, DialError};
 use crate::discovery::link_sources;
 use crate::handshake::cluster_secret::{self, Sent};
 use crate::handshake::seal_header::{SEAL, from_headers, to_header};
@@ -118,7 +118,7 @@ async fn ask_peer(peering: &Peering, peer: &Peer, probe: &Probe) -> ProbeResult 
     if before < peering.limits.misses && before + n_missed >= peering.limits.misses {
         // The member counts as dead now. Open a new link, because the old one may hang for long after the member is
         // back.
-        peer.redial();
+        peering.redial_unless_working(peer);
     }
     if is_refused {
         peering.metrics.probes_refused.add();
@@ -144,7 +144,7 @@ pub(crate) async fn exchange(peering: &Peering, peer: &Peer, probe: &Probe) -> R
         Some(Err(failure @ Failure::Refused(_))) => return Err(failure),
         Some(Err(_)) | None => {
             *peer.probe_client.lock() = None;
-            let client = dial::client(dial::connect(&*peering.network, &peer.target).await?).await?;
+            let client = peering.connect(peer).await?;
             let bytes = call(client.clone(), &seal, question).await?;
             *peer.probe_client.lock() = Some(client);
             bytes

@@ -10,6 +10,8 @@ use rollcall_distro::codec;
 use rollcall_distro::message::{
     Challenge, Forward, Frame, LinkHello, LinkRefusal, Probe, Proof, Seal, Sealed, State, Verdict, Welcome,
 };
+use rollcall_net::priority::PriorityTasks;
+use rollcall_net::priority_sockets::PriorityListener;
 use rollcall_net::sockets::{Dialer, Tcp};
 use rollcall_node::action::ForwardId;
 use rollcall_node::config::NodeConfig;
@@ -18,6 +20,7 @@ use rollcall_node::{Node, Turn};
 use rollcall_platform::clock::Clock;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::peer_links::PeerLinks;
+use rollcall_runtime::ticks;
 use rollcall_wire::peer_pb::Envelope;
 use smol_str::SmolStr;
 use tokio::net::TcpListener;
@@ -39,6 +42,7 @@ use crate::peers::Peers;
 use crate::protocol::envelope;
 use crate::requests::forward_framing::{BATCH_PATH, SINGLE_PATH};
 
+mod busy_workers;
 mod forwarding;
 
 /// Longest wait for anything that must happen.
@@ -103,7 +107,9 @@ async fn start_with(
     let node = Arc::new(Node::new(node, fastrand::u64(..), clock.now()));
     let executor = Executor::new(node, clock, None);
     let shutdown = CancellationToken::new();
-    let network = (listener, Arc::new(Tcp) as Arc<dyn Dialer>);
+    let listener = PriorityListener::new(listener).unwrap();
+    let dialer: Arc<dyn Dialer> = Arc::new(listener.dialer());
+    let network = (listener, dialer);
     let peers = Peers::start(
         executor.clone(),
         rollcall_consensus::Store::off(),
@@ -112,24 +118,12 @@ async fn start_with(
         shutdown.clone(),
     )
     .await?;
-    tokio::spawn(tick(executor.clone(), shutdown.clone()));
+    ticks::start(&executor, shutdown.clone());
     Ok(Member {
         executor,
         peers,
         shutdown,
     })
-}
-
-async fn tick(executor: Executor, shutdown: CancellationToken) {
-    loop {
-        let due = executor.with_node(|node, turn| node.tick(turn));
-        let pause = executor.clock().until(due).min(Duration::from_secs(1));
-        tokio::select! {
-            () = shutdown.cancelled() => return,
-            () = executor.woken() => {}
-            () = tokio::time::sleep(pause) => {}
-        }
-    }
 }
 
 /// A and B with these secrets.
@@ -288,9 +282,12 @@ struct Stranger {
 
 impl Stranger {
     async fn dial(target: &str, hello: &[u8]) -> Self {
-        let mut client = dial::client(dial::connect(&Tcp, target).await.unwrap())
-            .await
-            .unwrap();
+        let mut client = dial::client(
+            dial::connect(&Tcp, target).await.unwrap(),
+            PriorityTasks::default(),
+        )
+        .await
+        .unwrap();
         let (frames, outgoing) = mpsc::channel(8);
         frames.send(envelope(hello.to_vec())).await.unwrap();
         let replies = client
@@ -438,7 +435,7 @@ async fn a_forward_needs_a_session_and_its_own_body_and_is_accepted_once() {
 
 async fn check_seals_at(path: &str) {
     let (a, target) = lone_member().await;
-    let http = dial::http_client(Connector(Arc::new(Tcp)));
+    let http = dial::http_client(Connector(Arc::new(Tcp)), PriorityTasks::default());
     let url = format!("http://{target}{path}");
     let post = async |seal: Option<&Seal>, body: &'static str| {
         let mut request = http::Request::post(&url);
@@ -522,9 +519,12 @@ async fn ask_a(a: &Member, target: &str, seal: impl FnOnce(&Secret, &[u8]) -> Se
     let value = to_header(&seal).unwrap();
     let value = tonic::metadata::MetadataValue::try_from(value.as_bytes()).unwrap();
     request.metadata_mut().insert(SEAL, value);
-    let mut client = dial::client(dial::connect(&Tcp, target).await.unwrap())
-        .await
-        .unwrap();
+    let mut client = dial::client(
+        dial::connect(&Tcp, target).await.unwrap(),
+        PriorityTasks::default(),
+    )
+    .await
+    .unwrap();
     let answer = client.probe(request).await.map_err(|status| status.code())?;
     let sealed: Sealed = codec::decode(&answer.into_inner().body).unwrap();
     assert!(cluster_secret::check_answer(secret, &seal, &sealed));

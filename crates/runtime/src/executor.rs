@@ -11,6 +11,7 @@ use rollcall_core::{ConfigurationKey, Now};
 use rollcall_distro::{Effect, ProbeResult, Report};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::bytes_in_flight::InFlight;
+use rollcall_net::priority::PriorityTasks;
 use rollcall_net::proxy_faults::ProxyFaults;
 use rollcall_node::action::{Accepted, Action, Actions, CorrelationId};
 use rollcall_node::error::NodeError;
@@ -115,6 +116,12 @@ impl Executor {
     /// once.
     pub fn set_peers(&self, peers: impl PeerLinks) {
         let _ = self.0.peers.set(Box::new(peers));
+    }
+
+    /// The tasks that must not wait behind clients. Without other members, they are ordinary ones.
+    pub fn priority_tasks(&self) -> PriorityTasks {
+        let peers = self.0.peers.get();
+        peers.map(|peers| peers.priority_tasks()).unwrap_or_default()
     }
 
     /// Sets the UDP socket, once at the start. Without it, polls get no pushes.

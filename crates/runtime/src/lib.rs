@@ -11,6 +11,8 @@ mod node_driver;
 mod node_reports;
 pub mod outgoing;
 pub mod peer_links;
+mod reserve_switch;
 pub mod task_wait;
+pub mod ticks;
 pub mod udp_push;
 pub mod unusable_addresses;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use rollcall_core::MemberId;
 use rollcall_core::events::Author;
 use rollcall_distro::message::{Forward, Probe};
+use rollcall_net::priority::PriorityTasks;
 use rollcall_node::action::ForwardId;
 
 /// The connections to other members. No method blocks or waits.
@@ -21,7 +22,8 @@ pub trait PeerLinks: Send + Sync + 'static {
     /// Notes that the node has replies for `member`.
     fn replies_ready(&self, member: MemberId);
 
-    /// Closes the link to `member`, if there is one, and opens a new link at once.
+    /// Closes the link to `member`, if there is one, and opens a new link at once. A link of the present epoch stays
+    /// while it carries data.
     fn redial(&self, member: MemberId);
 
     /// Sends a write to `to`, and reports the result to the node.
@@ -29,4 +31,9 @@ pub trait PeerLinks: Send + Sync + 'static {
 
     /// Sends a probe to `to`, and reports the result to the node.
     fn probe(&self, to: MemberId, probe: Probe);
+
+    /// The tasks that serve these connections.
+    fn priority_tasks(&self) -> PriorityTasks {
+        PriorityTasks::default()
+    }
 }

@@ -2,7 +2,8 @@
 //! node.
 //!
 //! A separate thread starts an empty task twenty times a second while there is traffic. So the measured time also rises while
-//! the runtime does not run that task at all. The node decides what to do after long waits.
+//! the runtime does not run that task at all. The node decides what to do after long waits, and `reserve_switch.rs` where
+//! the traffic between members runs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::executor::Executor;
+use crate::reserve_switch::ReserveSwitch;
 
 /// Time between two empty tasks.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
@@ -28,10 +30,13 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// Measures the current runtime until `stop`.
 pub fn watch(exec: Executor, stop: CancellationToken) {
     let runtime = Handle::current();
-    thread::spawn(move || SUPERVISOR.blocking_job("load and memory", || measure(&exec, &runtime, &stop)));
+    let switch = ReserveSwitch::new(&exec, runtime.clone());
+    thread::spawn(move || {
+        SUPERVISOR.blocking_job("load and memory", || measure(&exec, &runtime, switch, &stop))
+    });
 }
 
-fn measure(exec: &Executor, runtime: &Handle, stop: &CancellationToken) {
+fn measure(exec: &Executor, runtime: &Handle, mut switch: ReserveSwitch, stop: &CancellationToken) {
     /// Value when no empty task is waiting.
     const NONE: u64 = 0;
     let sent = Arc::new(AtomicU64::new(NONE));
@@ -62,10 +67,15 @@ fn measure(exec: &Executor, runtime: &Handle, stop: &CancellationToken) {
                     sent.store(NONE, Ordering::Release);
                 });
             }
-            at => exec.node().overload.note_wait(Micros(now.fine.0 - at), now),
+            at => exec
+                .node()
+                .overload
+                .note_unfinished_wait(Micros(now.fine.0 - at), now),
         }
+        switch.check(exec.node().overload.wait(), now.mono);
         thread::sleep(SAMPLE_INTERVAL);
-        if sent.load(Ordering::Acquire) == NONE && !exec.node().overload.is_behind() && !memory.is_short() {
+        let is_busy = switch.is_busy() || exec.node().overload.is_behind();
+        if sent.load(Ordering::Acquire) == NONE && !is_busy && !memory.is_short() {
             exec.in_flight().traffic().wait(IDLE_INTERVAL);
         }
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_dns::DnsPort;
+use rollcall_net::priority_sockets::PriorityListener;
 use rollcall_net::sockets::{self, Dialer, Tcp};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::udp_push;
@@ -23,7 +24,7 @@ const MAX_ATTEMPTS: u32 = 200;
 const LOOK: Duration = Duration::from_millis(2);
 
 /// The sockets and the network of a process.
-pub struct Sockets<L> {
+pub struct Sockets<L, P = L> {
     /// The main port.
     pub main: L,
     /// The port for gRPC of clients.
@@ -31,7 +32,7 @@ pub struct Sockets<L> {
     /// The port for consoles, if it is wanted.
     pub console: Option<L>,
     /// The port for other members, if there can be any.
-    pub peer: Option<L>,
+    pub peer: Option<P>,
     /// The socket for pushes over UDP. Without it, polls get no pushes.
     pub udp: Option<UdpSocket>,
     /// The port for DNS queries, if it is wanted.
@@ -41,7 +42,7 @@ pub struct Sockets<L> {
 }
 
 /// Binds all ports of the settings. With the port 0 it takes free ones, and puts them into the settings.
-pub(crate) fn open(config: &mut Config) -> Result<Sockets<TcpListener>, StartError> {
+pub(crate) fn open(config: &mut Config) -> Result<Sockets<TcpListener, PriorityListener>, StartError> {
     let mut n_attempts = 0;
     loop {
         n_attempts += 1;
@@ -65,7 +66,7 @@ fn is_bad_luck(error: &StartError) -> bool {
     }
 }
 
-fn open_once(config: &Config) -> Result<(Sockets<TcpListener>, Config), StartError> {
+fn open_once(config: &Config) -> Result<(Sockets<TcpListener, PriorityListener>, Config), StartError> {
     let main = bind(config.address(config.port), "the main port (port)")?;
     let mut config = config.on_port(main.local_addr().map_or(config.port, |address| address.port()))?;
     let grpc = bind(
@@ -89,6 +90,14 @@ fn open_once(config: &Config) -> Result<(Sockets<TcpListener>, Config), StartErr
         error,
     })?;
     let dns = config.dns.as_mut().map(bind_dns).transpose()?;
+    let peer = peer
+        .map(PriorityListener::new)
+        .transpose()
+        .map_err(StartError::Thread)?;
+    let network: Arc<dyn Dialer> = match &peer {
+        Some(listener) => Arc::new(listener.dialer()),
+        None => Arc::new(Tcp),
+    };
     let sockets = Sockets {
         main,
         grpc,
@@ -96,7 +105,7 @@ fn open_once(config: &Config) -> Result<(Sockets<TcpListener>, Config), StartErr
         peer,
         udp: Some(udp),
         dns,
-        network: Arc::new(Tcp),
+        network,
     };
     Ok((sockets, config))
 }

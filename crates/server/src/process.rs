@@ -34,11 +34,11 @@ use rollcall_runtime::disk::snapshot::DiskSnapshot;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
+use rollcall_runtime::ticks;
 use rollcall_runtime::udp_push::Udp;
 use rollcall_settings::data_dir_names::{FileNames, StrangeData};
 use rollcall_settings::{ClientPort, Config, TokenPlace, address, operator_token};
 use smol_str::SmolStr;
-use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::{error, info, warn};
@@ -52,8 +52,6 @@ use crate::shutdown;
 use crate::start_error::StartError;
 use crate::started_line;
 
-/// Longest time between two ticks.
-const TICK_MAX: Duration = Duration::from_secs(1);
 /// Time for open connections to end after the clients were asked to move.
 const STOP_GRACE: Duration = Duration::from_secs(2);
 /// Longest time to write the last disk snapshot of ephemeral instances.
@@ -166,6 +164,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         file.keep(&exec.node().registry().take_durable()); // No tick does so any more.
         let _ = tokio::task::spawn_blocking(move || exec.store().map(OperatorDataFile::close)).await;
     }
+    app.executor().priority_tasks().retire_reserve();
     info!("ended");
 }
 
@@ -219,7 +218,7 @@ pub struct Process {
     /// The node with its features.
     pub application: Application,
     tasks: TaskTracker,
-    ticking: JoinHandle<()>,
+    ticking: TaskTracker,
     stop: CancellationToken,
     peers_stop: CancellationToken,
 }
@@ -234,7 +233,7 @@ impl Process {
         config: &Config,
         members: Option<Vec<SmolStr>>,
         clock: Clock,
-        sockets: Sockets<L>,
+        sockets: Sockets<L, impl Listener>,
         store: Option<OperatorDataFile>,
         mut kept: KeptData,
         log_levels: LogLevels,
@@ -273,7 +272,7 @@ impl Process {
         let log_levels = Arc::new(log_levels);
         let application = Application::new(exec.clone(), store, peers, dns, features(config, &log_levels));
         rollcall_bridge::attach(&application);
-        let ticking = tokio::spawn(SUPERVISOR.service("ticks", tick(exec.clone())));
+        let ticking = ticks::start(&exec, peers_stop.clone());
         let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
         let retention = operator_retention::run(application.clone(), withheld);
@@ -315,8 +314,7 @@ impl Process {
         self.tasks.close();
         let _ = tokio::time::timeout(STOP_GRACE, self.tasks.wait()).await;
         self.peers_stop.cancel();
-        self.ticking.abort();
-        let _ = self.ticking.await;
+        self.ticking.wait().await;
     }
 }
 
@@ -378,29 +376,6 @@ fn executor(
     }
     exec.set_prober(Prober::new(config));
     exec
-}
-
-/// Ticks the node when something is due, and when it asks for a tick.
-async fn tick(exec: Executor) {
-    loop {
-        exec.clock().watch_steps();
-        let due: Millis = exec.with_node(|node, turn| {
-            if let Some(store) = exec.store() {
-                node.peers.note_disk(store.is_slow(turn.now.mono), turn);
-            }
-            node.tick(turn)
-        });
-        let rest = exec.clock().until(due).min(TICK_MAX);
-        if rest.is_zero() {
-            // One tick was not enough. Let other tasks run before the next one.
-            tokio::task::yield_now().await;
-            continue;
-        }
-        tokio::select! {
-            () = exec.woken() => {}
-            () = tokio::time::sleep(rest) => {}
-        }
-    }
 }
 
 fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {

@@ -6,16 +6,26 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Waker};
 
+use crate::priority::PriorityTasks;
+
 /// Largest number of streams that one poll of a connection serves itself. Further ones queue behind other tasks.
 const AT_A_TIME: usize = 16;
 
 /// The executor of one connection.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(super) struct InlineStreams {
     n_served: Arc<AtomicUsize>,
+    tasks: PriorityTasks,
 }
 
 impl InlineStreams {
+    pub(super) fn new(tasks: PriorityTasks) -> Self {
+        InlineStreams {
+            n_served: Arc::default(),
+            tasks,
+        }
+    }
+
     /// Notes that the connection is polled anew.
     pub(super) fn begin_poll(&self) {
         self.n_served.store(0, Ordering::Relaxed);
@@ -29,7 +39,7 @@ impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for InlineS
         // No wake is lost: a new task is polled in any case.
         let mut context = Context::from_waker(Waker::noop());
         if !has_turn || stream.as_mut().poll(&mut context).is_pending() {
-            tokio::spawn(stream);
+            self.tasks.spawn(stream);
         }
     }
 }

@@ -80,6 +80,7 @@ use self::when_woken::when_woken;
 use crate::bad_request;
 use crate::caller_address::{Forwarding, TrustedProxies};
 use crate::client_connection::Transport;
+use crate::priority::PriorityTasks;
 use crate::sockets::{Accepted, Dialed, Duplex, Listener};
 use crate::tls::handshake::{PortTls, Protection};
 
@@ -148,6 +149,8 @@ pub struct Port {
     pub proxies: Arc<TrustedProxies>,
     /// Connections that break the rules of the PROXY protocol.
     pub refused_headers: Arc<RefusedHeaders>,
+    /// Starts the tasks of connections and requests; by default as ordinary ones.
+    pub priority: PriorityTasks,
 }
 
 impl Port {
@@ -164,6 +167,7 @@ impl Port {
             tls: None,
             proxies: Arc::default(),
             refused_headers: Arc::default(),
+            priority: PriorityTasks::default(),
         }
     }
 
@@ -190,7 +194,8 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
         match accepted {
             Ok(accepted) if port.proxies.forwarding == Forwarding::ProxyProtocol => {
                 let place = port.newcomers.silent.place(accepted.remote.ip());
-                tasks.spawn(proxied_connection(accepted.boxed(), place, port.clone()));
+                let serving = proxied_connection(accepted.boxed(), place, port.clone());
+                port.priority.spawn(tasks.track_future(serving));
             }
             Ok(Accepted {
                 stream,
@@ -203,7 +208,8 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
                 let place = port.newcomers.silent.place(remote.ip());
                 let serving = connection(stream, remote, local, place, port.clone());
                 // An async block would have room for the future twice.
-                tasks.spawn(serving.map(|()| drop(socket)));
+                port.priority
+                    .spawn(tasks.track_future(serving.map(|()| drop(socket))));
             }
             Err(error) => {
                 warn!(%error, "cannot accept a connection");
@@ -318,6 +324,7 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         header_limit,
         in_flight,
         sockets,
+        priority,
         ..
     } = port;
     let shared = Arc::new(Requests {
@@ -337,7 +344,7 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
     stream.set_write_timeout(Some(UNREAD_LIMIT));
     let socket = BatchedWrites::new(Box::pin(stream), shared.held.clone());
     let paced = FramePacing::new(socket.clone(), clock);
-    let streams = InlineStreams::default();
+    let streams = InlineStreams::new(priority);
     let builder = protocols::server(header_limit, streams.clone());
     let mut connection = pin!({
         let queries = LongQueries::new(shared.held.clone(), shared.tails.clone());

@@ -5,6 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -147,14 +148,14 @@ async fn one_link(peering: &Peering, peer: &Peer) -> End {
     info!(member = %peer.address, resume = ?welcome.resume, format, "link is up");
     let link = peering.with_node(|node, turn| node.peers.link_up(peer.member, format, welcome, turn));
     let end = serve(peering, peer, (link, format), frames, replies, &mut redial).await;
+    *peer.last_reply.lock() = None;
     peering.node.peers.link_down(link, peering.now());
     end
 }
 
 /// Connects, and does the handshake.
 async fn open(peering: &Peering, peer: &Peer) -> Result<Open, Failure> {
-    let connect = async { dial::client(dial::connect(&*peering.network, &peer.target).await?).await };
-    let client = timeout(peering.limits.dial, connect)
+    let client = timeout(peering.limits.dial, peering.connect(peer))
         .await
         .map_err(|_| Failure::Late("connection"))??;
     match timeout(HANDSHAKE_LIMIT, shake_hands(peering, peer, client)).await {
@@ -164,8 +165,10 @@ async fn open(peering: &Peering, peer: &Peer) -> Result<Open, Failure> {
 }
 
 async fn shake_hands(peering: &Peering, peer: &Peer, mut client: dial::Client) -> Result<Open, Failure> {
+    let hello = peering.node.peers.hello();
+    peer.link_epoch.store(hello.epoch, Ordering::SeqCst);
     // Use the oldest format version, because the versions of the acceptor are not known yet.
-    let hello = codec::encode_as(codec::OLDEST_FORMAT, &peering.node.peers.hello())?;
+    let hello = codec::encode_as(codec::OLDEST_FORMAT, &hello)?;
     let (frames, outgoing) = mpsc::channel(STREAM_DEPTH);
     send(&frames, hello.clone()).await?;
     let mut replies = client.link(ReceiverStream::new(outgoing)).await?.into_inner();
@@ -234,6 +237,7 @@ async fn serve(
                 if let Err(failure) = reply.and_then(|bytes| apply(peering, link, &bytes, &mut linger)) {
                     return failure.into();
                 }
+                *peer.last_reply.lock() = Some(peering.now().mono);
             }
             room = frames.reserve(), if is_waiting => {
                 let Ok(room) = room else { return Failure::Ended.into() };

@@ -52,6 +52,7 @@ pub(crate) async fn run(
     info!(address = ?listener.local_addr().ok(), "peer port is open");
     let clock = peering.executor.clock().clone();
     let stop = peering.shutdown.clone();
+    let priority = peering.priority.clone();
     let app = PeerPort {
         router: router(&peering),
         peering,
@@ -59,6 +60,7 @@ pub(crate) async fn run(
     };
     let port = Port {
         tls,
+        priority,
         ..Port::new(app, clock, stop)
     };
     listen::serve(listener, port, TaskTracker::new()).await;
@@ -88,8 +90,8 @@ struct PeerPort {
 }
 
 impl PeerPort {
-    /// Runs `answer`, unless the guard refuses the sender.
-    fn guarded<B: Send + 'static, F: Future<Output = http::Response<Body>> + Send>(
+    /// Runs `answer`, unless the guard refuses the sender. Work for the clients of other members gets no priority.
+    fn guarded<B: Send + 'static, F: Future<Output = http::Response<Body>> + Send + 'static>(
         &self,
         remote: SocketAddr,
         request: http::Request<B>,
@@ -98,13 +100,24 @@ impl PeerPort {
         let guard = self.guard.clone();
         let seal = request.extensions().get::<Seal>();
         let is_own_check = seal.is_some_and(|seal| seal.from == self.peering.own.member.0);
+        let has_priority = matches!(
+            request.uri().path(),
+            LINK | PROBE | transport::PATH | questions::TYPED
+        );
+        let tasks = self.peering.priority.clone();
         Box::pin(async move {
+            // Before any wait for the workers, because probes need the lock of the guard too.
             if let Some(guard) = guard
                 && let Some(reason) = guard.refusal(remote.ip(), is_own_check).await
             {
                 return forbidden(request.uri(), reason);
             }
-            answer(request).await
+            let answering: Answering = Box::pin(answer(request));
+            if has_priority {
+                return answering.await;
+            }
+            let response = tasks.run_on_workers(answering).await;
+            response.unwrap_or_else(|| StatusCode::INTERNAL_SERVER_ERROR.into_response())
         })
     }
 }
@@ -197,7 +210,7 @@ impl Distro for Members {
         let place = self.0.inbound.handshakes.place(remote.ip());
         let (answers, outgoing) = mpsc::channel(STREAM_DEPTH);
         // Serve the stream in a separate task, because the dialer needs the head of the answer during the handshake.
-        tokio::spawn(inbound::accept(
+        self.0.priority.spawn(inbound::accept(
             self.0.clone(),
             remote,
             request.into_inner(),

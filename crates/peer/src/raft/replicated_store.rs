@@ -16,8 +16,9 @@ use rollcall_runtime::executor::Executor;
 use rollcall_settings::data_dir_names::FileNames;
 use rollcall_settings::{Config, MemberSource};
 use smol_str::SmolStr;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Handle, Runtime};
 use tokio::sync::oneshot;
+use tokio_util::task::AbortOnDropHandle;
 use tracing::error;
 
 use crate::peers::Peers;
@@ -59,6 +60,24 @@ impl Transport for Alone {
     }
 }
 
+/// Sends all messages from the runtime of the store. A connection that the request of a client has opened would stay on the
+/// workers, and delay the Raft messages that use it later.
+struct StoreTransport {
+    peers: Peers,
+    runtime: Handle,
+}
+
+impl Transport for StoreTransport {
+    fn send(&self, address: &str, message: bytes::Bytes) -> Sending {
+        let sending = self.peers.send(address, message);
+        if Handle::current().id() == self.runtime.id() {
+            return sending;
+        }
+        let task = AbortOnDropHandle::new(self.runtime.spawn(sending));
+        Box::pin(async move { task.await.map_err(SendError::new)? })
+    }
+}
+
 impl ReplicatedStore {
     /// Begins to open `store` for the node of `exec`, if the settings have a data directory.
     ///
@@ -87,7 +106,10 @@ impl ReplicatedStore {
             .enable_all()
             .build()?;
         let transport: Arc<dyn Transport> = match peers {
-            Some(peers) => Arc::new(peers.clone()),
+            Some(peers) => Arc::new(StoreTransport {
+                peers: peers.clone(),
+                runtime: runtime.handle().clone(),
+            }),
             None => Arc::new(Alone),
         };
         let names = FileNames::new(dir, config.address(config.port));

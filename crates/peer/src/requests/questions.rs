@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use axum::response::IntoResponse;
 use bytes::Bytes;
+use futures_util::FutureExt;
 use http::{HeaderValue, Method, Request, StatusCode};
 use http_body_util::{BodyExt, Full, Limited};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::Answering;
 use rollcall_net::listen::bytes_in_flight::RequestBody;
 
-use crate::dial;
+use crate::dial::{self, HttpClient};
 use crate::error::RequestError;
 use crate::peering::Peering;
 use crate::protocol::MESSAGE_LIMIT;
@@ -39,7 +40,16 @@ pub(crate) async fn ask(
             peering.sign_request(&peering.secret, to, &format!("{method} {asked}")),
         )
         .body(Full::default())?;
-    let (answer, _) = dial::send(&peering.http, request).await?;
+    let fetching = fetch(peering.question_http.clone(), request).boxed();
+    peering
+        .priority
+        .run(fetching)
+        .await
+        .ok_or(RequestError::Aborted)?
+}
+
+async fn fetch(client: HttpClient, request: Request<Full<Bytes>>) -> Result<Bytes, RequestError> {
+    let (answer, _) = dial::send(&client, request).await?;
     if !answer.status().is_success() {
         return Err(RequestError::Status(answer.status()));
     }
