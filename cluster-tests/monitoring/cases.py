@@ -64,6 +64,7 @@ CASES = [
     Case("RollcallNotScraped", 5, {'up{job="other"}': "1x60"}, {"up": "0x60"}),
     Case("RollcallMemoryHigh", 5, {MEMORY: "71x60", LIMIT: "100x60"}, {MEMORY: "69x60", LIMIT: "100x60"}),
     Case("RollcallMemoryHigh", 5, {MEMORY: "99x60", LIMIT: "100x60"}, {MEMORY: "99x60", LIMIT: "0x60"}),
+    flag("RollcallOverloaded", 5, "rollcall_overloaded", 1),
     *(counter("RollcallRefusesClients", 6, one, *set(REFUSALS) - {one}) for one in REFUSALS),
     *(flag("RollcallDiskFailing", 5, f"rollcall_{name}", 1) for name in ["store_waiting", "copy_failing", "impaired"]),
     *(counter("RollcallJournalLosesEvents", 11, one, *set(LOSSES) - {one}) for one in LOSSES),

@@ -61,6 +61,15 @@ groups:
             Compare connections and instances with last week. Stop a client that leaks them, or give the nodes more memory,
             one at a time.
 
+      - alert: RollcallOverloaded
+        expr: rollcall_overloaded == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU, so its clients wait."
+          action: >-
+            Find the caller that floods the node with `rollcall clients --busiest`, or add CPU or nodes.
+
       - alert: RollcallRefusesClients
         expr: rate(rollcall_busy_refused_total[2m]) + rate(rollcall_memory_refused_total[2m]) > 0
         for: 5m

@@ -15,6 +15,7 @@ export const overviewMessages = defineMessages({
     more: (count: number) => `and ${formatNumber(count)} more`,
 
     kinds: {
+      overloaded: () => 'is overloaded. Stop the caller that floods it, or add CPU',
       minority: () => 'is cut off from most other nodes',
       noLeader: () => 'The store has no leader, so it takes no writes',
       nodeAway: () => 'is away',
@@ -134,6 +135,7 @@ export const overviewMessages = defineMessages({
     more: (count) => `另有 ${formatNumber(count)} 项`,
 
     kinds: {
+      overloaded: () => '已过载。请停止过量调用，或增加 CPU',
       minority: () => '与多数节点失联',
       noLeader: () => '存储没有 Leader，暂时无法写入',
       nodeAway: () => '不可用',

@@ -82,6 +82,8 @@ pub enum ProblemDetail {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ProblemKind {
+    /// The member is short of CPU: its tasks keep waiting longer than 0.2 s.
+    Overloaded,
     /// The member is cut off from most others.
     Minority,
     /// The replicated store has no leader, so it takes no writes.

@@ -22,7 +22,8 @@ const MEMORY_WARNING: u64 = 70;
 const NEARLY_FULL: f64 = 0.8_f64.next_down();
 
 /// A gauge is above a value, or a counter has lately risen, and that has lasted for some seconds.
-const CHECKS: [(&str, f64, u64, ProblemKind); 22] = [
+const CHECKS: [(&str, f64, u64, ProblemKind); 23] = [
+    ("rollcall_overloaded", 0.0, 0, ProblemKind::Overloaded),
     ("rollcall_impaired", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_copy_failing", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_store_failures", 0.0, 0, ProblemKind::DiskFailing),

@@ -41,6 +41,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
     let count = problem.count.unwrap_or_default();
     let [items, versions, callers] = ["item", "version", "subscriber"].map(|noun| counted(count, noun));
     match problem.kind {
+        Kind::Overloaded => format!("{node} is overloaded, or short of CPU"),
         Kind::Minority => format!("{node} is cut off from most members"),
         Kind::NoLeader => "the store has no leader, and takes no writes".into(),
         Kind::NodeAway => format!("{node} does not serve"),
@@ -128,6 +129,7 @@ fn advice(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or_default();
     let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
     match problem.kind {
+        Kind::Overloaded => "Its clients wait. See `rollcall clients --busiest`, or give it more CPU".into(),
         Kind::Minority => "It sends its clients to the others. See `rollcall members`".into(),
         Kind::NoLeader => "See `rollcall store`".into(),
         Kind::NodeAway => "Fewer nodes can fail now. See `rollcall members`".into(),
