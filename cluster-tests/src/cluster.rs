@@ -18,7 +18,7 @@ use crate::ports::{Block, Place};
 pub use crate::speed::SOON;
 use crate::wait::eventually;
 use crate::wall_clock::WallClock;
-use crate::{binary, reaper, speed};
+use crate::{binary, reaper};
 
 /// Environment variable with flags for every node of every cluster, such as `--log-level debug`. Flags of a test win.
 pub const MORE_FLAGS: &str = "CLUSTER_TESTS_FLAGS";
@@ -241,9 +241,6 @@ impl ClusterBuilder {
                 .filter(|(node, _)| *node == i)
                 .flat_map(|(_, f)| f.clone()),
         );
-        if !speed::is_judged() && !args.iter().any(|arg| arg.starts_with("--busy-after")) {
-            args.extend(["--busy-after".to_owned(), "0s".to_owned()]);
-        }
         Ok(args)
     }
 }

@@ -202,6 +202,8 @@ impl Node {
             .is_none_or(|program| program == binary::rollcall())
         {
             command.env("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.0/8,::1/128");
+        } else {
+            command.env("ROLLCALL_BUSY_AFTER", "2s"); // Up to 0.5.0, the default is too low for a busy machine.
         }
         if let Some(disk) = &self.disk {
             disk.put_under(&mut command);

@@ -1,7 +1,7 @@
 //! Whether tests judge the speed of nodes, and so of the machine.
 //!
 //! Tests state the bounds that an optimised node keeps on an idle machine. With `CLUSTER_TESTS_JUDGE_SPEED=false` a deadline
-//! only ends a hang, bounds on latency and memory are not checked, and nodes do not refuse callers as overloaded.
+//! only ends a hang, and bounds on latency and memory are not checked.
 
 use std::sync::LazyLock;
 use std::time::Duration;
