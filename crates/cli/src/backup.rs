@@ -98,7 +98,7 @@ async fn download(
     let request = || {
         client
             .request(Method::GET, PATH)
-            .query(&[("withHashes", with_hashes)])
+            .query(&[("withHashes", with_hashes), ("withTimes", with_hashes)])
     };
     let mut response = RETRY.run(async || client.send(request()).await).await?;
     let unwritten = |error| BackupError::Write(file.unwrap_or("standard output").into(), error);

@@ -39,10 +39,11 @@ impl ExpiringTokens {
     }
 
     pub(super) fn note_use(&self, caller: &Identity, accounts: &Accounts) {
-        let is_known = || self.0.read().contains_key(caller);
+        // A restore may change the end of a token.
+        let is_known = |end: Millis| self.0.read().get(caller) == Some(&end);
         if let Identity::Machine(name, _) = caller
             && let Some(end) = accounts.machines.get(name).and_then(|account| account.expires)
-            && !is_known()
+            && !is_known(end)
         {
             self.0.write().insert(caller.clone(), end);
         }

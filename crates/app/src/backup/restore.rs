@@ -12,6 +12,7 @@ use rollcall_domain::users::rules::{self, UserError};
 use rollcall_node::NodeError;
 
 use crate::application::Application;
+use crate::backup::accounts::AccountRestore;
 use crate::configs::Refusal;
 use crate::configs::baselines::{check_fingerprints, check_owner};
 use crate::configs::request_error::RequestError;
@@ -79,7 +80,10 @@ impl Restore<'_> {
         let (exec, node) = (self.0.executor(), self.0.executor().node());
         let known = Item::from_line(line.as_bytes())?.known(node.limits())?;
         match &known {
-            Known::Access(item) => rules::row(&item.clone().into_row(exec.now().wall), node.limits())?,
+            Known::Access(item) => {
+                let anew = || item.clone().into_row(exec.now().wall);
+                rules::row(&item.row_with_saved_times().unwrap_or_else(anew), node.limits())?;
+            }
             Known::Instance(service, instance) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
                 node.persistent.check(service, instance, exec.now())?;
@@ -127,7 +131,7 @@ impl Restore<'_> {
     ///
     /// # Errors
     /// The first write that fails. Then some items may be written, and the same ones may come again.
-    pub async fn write_all(&self, items: Vec<Known>) -> Result<(), RestoreError> {
+    pub async fn write_all(&self, items: Vec<Known>, accounts: &AccountRestore) -> Result<(), RestoreError> {
         // The only administrator of a new cluster may be none in the backup. The store takes that only when there is another.
         // And no content must be served without its secrets.
         let (first, rest): (Vec<_>, Vec<_>) = items
@@ -139,7 +143,7 @@ impl Restore<'_> {
             .partition(|item| matches!(item, Known::Proposal(_) | Known::Rollout(_)));
         for items in [first, rest, last] {
             stream::iter(items.into_iter().map(Ok))
-                .try_for_each_concurrent(WRITES, |item| self.write(item))
+                .try_for_each_concurrent(WRITES, |item| self.write(item, accounts))
                 .await?;
         }
         Ok(())
@@ -152,13 +156,13 @@ impl Restore<'_> {
         matches!(item.clone().into_row(self.0.executor().now().wall), Row::User(user) if user.can_administer())
     }
 
-    async fn write(&self, item: Known) -> Result<(), RestoreError> {
+    async fn write(&self, item: Known, accounts: &AccountRestore) -> Result<(), RestoreError> {
         let exec = self.0.executor();
         match item {
             Known::Access(item) => {
                 self.0
                     .users()
-                    .write(Command::Restore(item.into_row(exec.now().wall)))
+                    .write(Command::Restore(accounts.row(&item)))
                     .await?;
             }
             Known::Instance(service, instance) => {

@@ -70,6 +70,8 @@ pub enum SavedUsers {
     WithoutHashes,
     /// All, with the hashes of passwords and machine tokens. Only such a backup has webhooks, whose URLs are secrets.
     WithHashes,
+    /// The same with the times that keep tokens valid. Releases before 0.6.0 cannot read it.
+    WithTimes,
 }
 
 impl SavedUsers {
@@ -80,6 +82,7 @@ impl SavedUsers {
                 UserItem::without_secrets(row).filter(|item| !matches!(item, UserItem::Machine { .. }))
             }
             SavedUsers::WithHashes => UserItem::with_hashes(row),
+            SavedUsers::WithTimes => UserItem::with_times(row),
         }
     }
 }
@@ -177,7 +180,7 @@ impl Backup {
             app: app.clone(),
             _permit: permit,
             cluster_name: cluster_name.to_owned(),
-            writer: Writer::default(),
+            writer: Writer::new(saved_users == SavedUsers::WithTimes),
             contents: store.contents().await.map_err(BackupError::Store)?,
             rows: VecDeque::new(),
             saved_users,
@@ -275,7 +278,7 @@ impl Backup {
             .await
             .map_err(BackupError::Store)?;
         let (saved, n_left_out) = match self.saved_users {
-            SavedUsers::WithHashes => (webhooks, 0),
+            SavedUsers::WithHashes | SavedUsers::WithTimes => (webhooks, 0),
             _ => (Vec::new(), webhooks.len() as u64),
         };
         let mut out = self

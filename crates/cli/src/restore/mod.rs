@@ -1,5 +1,6 @@
 //! `rollcall restore`: brings the data of a backup back to a cluster.
 
+mod accounts;
 mod outside_effects;
 mod source;
 
@@ -10,6 +11,7 @@ use clap::{Args, ValueHint};
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
 use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
+use rollcall_domain::backup::account_report::AccountReport;
 use rollcall_domain::backup::whole_file::is_end;
 use rollcall_domain::backup::{LINES, PATH};
 use rollcall_platform::printable::Printable;
@@ -29,6 +31,8 @@ pub(crate) enum RestoreError {
     Refused(#[from] Refusal),
     #[error("the node does not say whether the cluster is empty")]
     EmptinessUnknown,
+    #[error("the response of the node has broken off: {0}")]
+    Response(#[from] reqwest::Error),
     #[error("the backup has changed since it was checked")]
     Changed,
     #[error(transparent)]
@@ -62,6 +66,16 @@ pub(crate) struct Restore {
     disable_webhooks: bool,
 }
 
+/// What the node does with the lines of a request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    Check,
+    /// The field is from the check, which has seen the cluster before the first write.
+    Write {
+        keeps_times: bool,
+    },
+}
+
 /// Brings the data in a file or a pipe back to the cluster. `-` stands for standard input.
 /// Refuses a cluster that has data already, unless `merge`. `spare` is as in [`Source::open`]. Returns what to print.
 ///
@@ -73,7 +87,7 @@ pub(crate) async fn run(
     spare: Option<&Path>,
 ) -> Result<String, RestoreError> {
     let source = Source::open(&arguments.file, spare)?;
-    upload(client, &source, &arguments).await?;
+    let accounts = accounts::report(&upload(client, &source, &arguments).await?);
     let (n_items, left_out) = (source.check.n_items(), source.check.left_out());
     let secrets = left_out.secrets().map(|secrets| {
         let webhooks = if left_out.lacks_webhooks() { ", and webhooks with `rollcall webhooks add`" } else { "" };
@@ -90,7 +104,7 @@ pub(crate) async fn run(
     let keys = missing_keys(client).await.unwrap_or_default();
     let effects = outside_effects::report(source.check.outside_effects(), arguments.disable_webhooks);
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}{keys}{effects}"
+        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{effects}"
     ))
 }
 
@@ -114,18 +128,26 @@ async fn missing_keys(client: &Connection) -> Option<String> {
 }
 
 /// Lets the node check all items, and then write them.
-async fn upload(client: &Connection, source: &Source, arguments: &Restore) -> Result<(), RestoreError> {
+async fn upload(
+    client: &Connection,
+    source: &Source,
+    arguments: &Restore,
+) -> Result<AccountReport, RestoreError> {
     if !arguments.merge {
         refuse_data(client).await?;
     }
-    send_all(client, source, arguments, true, &mut 0).await?;
+    let accounts = send_all(client, source, arguments, Pass::Check, &mut 0).await?;
+    let pass = Pass::Write {
+        keeps_times: accounts.keeps_times,
+    };
     let mut n_done = 0;
-    let sent = send_all(client, source, arguments, false, &mut n_done).await;
+    let sent = send_all(client, source, arguments, pass, &mut n_done).await;
     sent.map_err(|reason| RestoreError::BrokenOff {
         reason: Box::new(reason),
         n_done,
         n_items: source.check.n_items(),
-    })
+    })?;
+    Ok(accounts)
 }
 
 /// Refuses a cluster that has persistent data or operator data. Users do not count: a new cluster has its administrator.
@@ -158,22 +180,27 @@ async fn send_all(
     client: &Connection,
     source: &Source,
     arguments: &Restore,
-    is_check: bool,
+    pass: Pass,
     n_sent: &mut u64,
-) -> Result<(), RestoreError> {
-    let what = if is_check { "Checked" } else { "Restored" };
+) -> Result<AccountReport, RestoreError> {
+    let mut accounts = AccountReport::default();
+    let what = if pass == Pass::Check {
+        "Checked"
+    } else {
+        "Restored"
+    };
     let mut progress = Progress::new(what, Some(source.check.n_items()));
     let (mut items, mut body, mut n_lines) = (source.items()?, Vec::new(), 0);
     loop {
         let line = items.next_item()?;
         if n_lines > 0 && line.as_ref().is_none_or(|line| body.len() + line.len() > REQUEST) {
-            send(client, &body, is_check).await?;
+            accounts.merge(send(client, &body, pass).await?);
             *n_sent += n_lines;
             progress.add(n_lines);
             (body, n_lines) = (Vec::new(), 0);
         }
         let Some(line) = line else {
-            return Ok(());
+            return Ok(accounts);
         };
         body.extend(match arguments.disable_webhooks {
             true => outside_effects::disable_webhook(line).map_err(|_| RestoreError::Changed)?,
@@ -184,15 +211,20 @@ async fn send_all(
     }
 }
 
-async fn send(client: &Connection, body: &[u8], is_check: bool) -> Result<(), RestoreError> {
+async fn send(client: &Connection, body: &[u8], pass: Pass) -> Result<AccountReport, RestoreError> {
+    let query = match pass {
+        Pass::Check => [("checkOnly", true), ("reportAccounts", true)],
+        Pass::Write { keeps_times } => [("checkOnly", false), ("keepTimes", keeps_times)],
+    };
     let send = async || {
         let request = client
             .request(Method::POST, PATH)
-            .query(&[("checkOnly", is_check)])
+            .query(&query)
             .header(CONTENT_TYPE, LINES)
             .body(body.to_owned());
         client.send(request).await
     };
-    RETRY.run(send).await?;
-    Ok(())
+    let response = RETRY.run(send).await?.text().await?;
+    // A node before 0.6.0 says `ok` also to a check.
+    Ok(serde_json::from_str(&response).unwrap_or_default())
 }

@@ -6,10 +6,12 @@
 //! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs`, `fallback_item.rs` | the same for a rule, a proposal, a baseline, a secret or a fallback |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
+//! | `account_report.rs` | what a restore does to users and machine tokens |
 //! | `outside_effects.rs` | what makes a restored cluster send requests to other systems |
 //!
 //! **Every later version reads all earlier files.**
 
+pub mod account_report;
 pub mod baseline_item;
 pub mod configuration_item;
 pub mod fallback_item;

@@ -12,8 +12,10 @@ use crate::backup::outside_effects::OutsideEffects;
 
 /// Name of the form, in the first line.
 const FORMAT: &str = "rollcall-backup";
-/// The form that is written. All forms from 1 to this one are read.
-const VERSION: u32 = 1;
+/// The newest form, which has the times of accounts. All forms from 1 to this one are read.
+const VERSION: u32 = 2;
+/// The form of a backup without these times. All releases read it.
+const VERSION_WITHOUT_TIMES: u32 = 1;
 /// How the last line begins.
 const END: &[u8] = b"{\"end\":";
 /// Longest line, in bytes. An item within the limits of a node is shorter.
@@ -105,9 +107,20 @@ fn hex(hash: &Sha256) -> String {
 
 /// Makes the lines of a backup.
 #[derive(Debug, Default)]
-pub struct Writer(Sum);
+pub struct Writer {
+    sum: Sum,
+    has_times: bool,
+}
 
 impl Writer {
+    /// Begins a backup whose accounts have their times, or lack them.
+    pub fn new(has_times: bool) -> Self {
+        Writer {
+            sum: Sum::default(),
+            has_times,
+        }
+    }
+
     /// The first line. `time` is a text for people.
     pub fn head(&mut self, time: String, cluster: &str) -> Vec<u8> {
         self.head_without(time, cluster, None, 0)
@@ -124,7 +137,11 @@ impl Writer {
         let mut out = Vec::new();
         let head = Head {
             format: FORMAT.into(),
-            version: VERSION,
+            version: if self.has_times {
+                VERSION
+            } else {
+                VERSION_WITHOUT_TIMES
+            },
             time,
             cluster: cluster.into(),
             machine_tokens_left_out: n_machine_tokens,
@@ -142,7 +159,7 @@ impl Writer {
     /// The last line.
     pub fn end(&self) -> Vec<u8> {
         let mut out = Vec::new();
-        json::value(&mut out, &Last { end: self.0.end() });
+        json::value(&mut out, &Last { end: self.sum.end() });
         out.push(b'\n');
         out
     }
@@ -150,7 +167,7 @@ impl Writer {
     fn add(&mut self, out: &mut Vec<u8>, line: &impl Serialize) {
         let start = out.len();
         json::value(out, line);
-        self.0.add(out.get(start..).unwrap_or_default());
+        self.sum.add(out.get(start..).unwrap_or_default());
         out.push(b'\n');
     }
 }
@@ -381,8 +398,8 @@ mod tests {
         assert_eq!(check(b"a,b,c\n"), Err(Fault::Other));
         assert_eq!(check(b"a,b,c"), Err(Fault::Other));
         assert_eq!(
-            check(b"{\"format\":\"rollcall-backup\",\"version\":2}\n"),
-            Err(Fault::Newer(2))
+            check(b"{\"format\":\"rollcall-backup\",\"version\":3}\n"),
+            Err(Fault::Newer(3))
         );
         let endless = vec![b' '; LINE_MAX + 1];
         assert!(matches!(check(&endless), Err(Fault::Line { number: 1, .. })));

@@ -21,6 +21,10 @@ pub enum UserItem {
         tokens_revoked_at: Option<u64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         password_hash: Option<Secret>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        created_at: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        spared_token_id: Option<u64>,
     },
     Permission(Grant),
     Machine {
@@ -32,6 +36,8 @@ pub enum UserItem {
         token_hash: Option<Secret>,
         #[serde(skip_serializing_if = "Option::is_none")]
         made_by: Option<SmolStr>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        created_at: Option<u64>,
     },
     External(ExternalUser),
     GroupRole(GroupRole),
@@ -48,6 +54,8 @@ impl UserItem {
                 has_password: user.hash.is_some(),
                 tokens_revoked_at: (user.not_before > user.created).then_some(user.not_before),
                 password_hash: user.hash,
+                created_at: None,
+                spared_token_id: None,
             }),
             Row::Grant(grant, _) => Some(UserItem::Permission(grant)),
             Row::Machine(machine) => Some(UserItem::Machine {
@@ -57,11 +65,35 @@ impl UserItem {
                 expires_at: machine.expires,
                 token_hash: Some(machine.hash),
                 made_by: machine.maker,
+                created_at: None,
             }),
             Row::External(user) => Some(UserItem::External(user)),
             Row::GroupRole(mapping) => Some(UserItem::GroupRole(mapping)),
             Row::Version(_) | Row::TokenKeys(_) => None,
         }
+    }
+
+    /// A row with its hash, and with the times that say which of its tokens are valid.
+    pub fn with_times(row: Row) -> Option<Self> {
+        let mut item = UserItem::with_hashes(row.clone())?;
+        match (&mut item, row) {
+            (
+                UserItem::User {
+                    created_at,
+                    spared_token_id,
+                    ..
+                },
+                Row::User(user),
+            ) => {
+                *created_at = Some(user.created);
+                *spared_token_id = user.spared;
+            }
+            (UserItem::Machine { created_at, .. }, Row::Machine(machine)) => {
+                *created_at = Some(machine.created)
+            }
+            _ => {}
+        }
+        Some(item)
     }
 
     /// A row without its hash. Also without the maker of a token, which the outcome of a command may lack.
@@ -77,7 +109,26 @@ impl UserItem {
         Some(item)
     }
 
-    /// The row that a backup brings back at the wall time `now`.
+    /// The row as [`UserItem::with_times`] has saved it. `None` for an item without times.
+    pub fn row_with_saved_times(&self) -> Option<Row> {
+        let (UserItem::User { created_at, .. } | UserItem::Machine { created_at, .. }) = self else {
+            return None;
+        };
+        let mut row = self.clone().into_row(Millis((*created_at)?));
+        if let Row::User(user) = &mut row
+            && let UserItem::User {
+                tokens_revoked_at,
+                spared_token_id,
+                ..
+            } = self
+        {
+            user.not_before = user.not_before.max(tokens_revoked_at.unwrap_or_default());
+            user.spared = *spared_token_id;
+        }
+        Some(row)
+    }
+
+    /// The row as if it were created at the wall time `now`, so that no earlier token fits it.
     pub fn into_row(self, now: Millis) -> Row {
         match self {
             UserItem::User {
@@ -93,7 +144,7 @@ impl UserItem {
                 roles,
                 is_locked: locked,
                 created: now.0,
-                not_before: now.0 + u64::from(tokens_revoked_at.is_some()),
+                not_before: now.0.saturating_add(u64::from(tokens_revoked_at.is_some())),
                 spared: None,
             }),
             UserItem::Permission(grant) => Row::Grant(grant, 0),
@@ -106,6 +157,7 @@ impl UserItem {
                 expires_at,
                 token_hash,
                 made_by,
+                ..
             } => Row::Machine(Machine {
                 name: token_name,
                 hash: token_hash.unwrap_or(Secret(String::new())),

@@ -167,11 +167,14 @@ pub fn row(row: &Row, limits: &Limits) -> Result<(), UserError> {
     let roles = match row {
         Row::User(user) => {
             name("username", &user.name)?;
+            time("createdAt", user.created)?;
+            time("tokensRevokedAt", user.not_before)?;
             user.hash.as_ref().map(|text| hash(&text.0)).transpose()?;
             &user.roles
         }
         Row::Machine(machine) => {
             name("tokenName", &machine.name)?;
+            time("createdAt", machine.created)?;
             machine
                 .maker
                 .as_ref()
@@ -223,4 +226,16 @@ pub fn row(row: &Row, limits: &Limits) -> Result<(), UserError> {
     };
     limits.check(Limit::Roles, roles.len())?;
     roles.iter().try_for_each(|role| name("role", role).map(drop))
+}
+
+/// Checks a time of an account. A revocation must be able to raise it.
+fn time(field: &'static str, millis: u64) -> Result<(), UserError> {
+    const YEAR_10000: u64 = 253_402_300_800_000;
+    if millis >= YEAR_10000 {
+        return Err(UserError::Illegal(
+            field,
+            "milliseconds since 1970, before the year 10000",
+        ));
+    }
+    Ok(())
 }

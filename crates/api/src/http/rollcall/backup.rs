@@ -5,6 +5,7 @@ use axum::body::Body;
 use futures_util::stream;
 use http::StatusCode;
 use rollcall_api_types::ErrorCode;
+use rollcall_app::backup::accounts::AccountRestore;
 use rollcall_app::backup::restore::{Restore, RestoreError};
 use rollcall_app::backup::save::{Backup, BackupError, SavedUsers};
 use rollcall_node::error::NodeError;
@@ -18,8 +19,9 @@ use crate::status_codes::HttpFailure;
 
 handlers! {
     SAVE: waits save -> Lines, "Returns persistent data and settings of operators as the lines of a backup",
-        optional "withUsers withHashes withConfigurations";
-    RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines", optional "checkOnly";
+        optional "withUsers withHashes withTimes withConfigurations";
+    RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines",
+        optional "checkOnly keepTimes reportAccounts";
 }
 
 /// Largest part of a refused line in an error, in characters.
@@ -37,7 +39,9 @@ async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         params.choice("withHashes", false)?,
     );
     let with_configurations = params.choice("withConfigurations", true)?;
-    let backup = begin(app, with_users, with_hashes).await?;
+    // Only on request, because earlier command lines refuse that form.
+    let with_times = params.choice("withTimes", false)?;
+    let backup = begin(app, with_users, with_hashes, with_times).await?;
     Ok(Reply::Lines(body(match with_configurations {
         true => backup,
         false => backup.without_configurations(),
@@ -49,13 +53,19 @@ async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// As [`save`].
 pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Body, HttpFailure> {
-    Ok(body(begin(app, with_users, with_hashes).await?))
+    Ok(body(begin(app, with_users, with_hashes, true).await?))
 }
 
-async fn begin(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Backup, HttpFailure> {
+async fn begin(
+    app: &HttpApp,
+    with_users: bool,
+    with_hashes: bool,
+    with_times: bool,
+) -> Result<Backup, HttpFailure> {
     let wanted = match (with_users, with_hashes) {
         (false, _) => SavedUsers::None,
         (true, false) => SavedUsers::WithoutHashes,
+        (true, true) if with_times => SavedUsers::WithTimes,
         (true, true) => SavedUsers::WithHashes,
     };
     let begun = Backup::begin(app.application(), &app.settings().cluster_name, wanted).await;
@@ -79,7 +89,7 @@ fn body(backup: Backup) -> Body {
 }
 
 /// POST: takes items of a backup back, in `lines`. Replaces what has the same name, and keeps the rest. With
-/// `checkOnly=true`, changes nothing.
+/// `checkOnly=true`, changes nothing. With `reportAccounts=true`, responds with what the lines do to accounts.
 ///
 /// # Errors
 /// 400 with the first line that breaks a rule; then nothing has changed. 503 when the store does not take a write; then
@@ -91,6 +101,8 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     };
     let lines = lines.lines();
     let is_check = params.choice("checkOnly", false)?;
+    let keeps_times = params.choice("keepTimes", false)?;
+    let wants_report = params.choice("reportAccounts", false)?;
     let restore = Restore(app.application());
     let known = lines.map(|line| {
         let secrets = SECRET_FIELDS.iter().filter_map(|field| line.find(field));
@@ -104,10 +116,15 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             })
     });
     let known: Vec<_> = known.collect::<Result<_, _>>()?;
-    if !is_check {
-        restore.write_all(known).await?;
+    if is_check && !wants_report {
+        return Ok(Reply::done(params.api()));
     }
-    Ok(Reply::done(params.api()))
+    let accounts = AccountRestore::begin(app.application(), &known, keeps_times).await?;
+    let report = wants_report.then(|| accounts.report(&known));
+    if !is_check {
+        restore.write_all(known, &accounts).await?;
+    }
+    Ok(report.map_or_else(|| Reply::done(params.api()), |report| Reply::bare(&report)))
 }
 
 fn unavailable(text: impl Into<String>) -> HttpFailure {
