@@ -117,6 +117,7 @@ pub enum Action {
         request_id: u64,
     },
     /// Ask a client to move (`ConnectResetRequest`). The connection stays open until the client closes it.
+    /// Without an address, Go keeps it, and repeats its registrations and subscriptions.
     Reset {
         /// The connection.
         connection: ConnectionId,

@@ -34,6 +34,7 @@ pub mod peers;
 pub mod persistent;
 pub mod pushes;
 mod readiness;
+pub mod refused_clients;
 pub mod reports;
 pub mod request;
 pub mod rights;

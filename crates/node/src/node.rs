@@ -46,6 +46,7 @@ use crate::peers::Peers;
 use crate::persistent::Persistent;
 use crate::pushes::Pushes;
 use crate::pushes::acknowledgements::Outcome;
+use crate::refused_clients::RefusedClients;
 use crate::reports::Reports;
 use crate::request::{ConnectionId, ConnectionInfo};
 use crate::rights::{Accounts, Denial, Identity, Rights};
@@ -70,6 +71,8 @@ pub struct Node {
     pub fallbacks: Arc<Fallbacks>,
     /// Clients with a connection, and the instances that they register.
     pub clients: Clients,
+    /// Clients that are refused for their credentials or permissions.
+    pub refused_clients: RefusedClients,
     /// Writes of HTTP clients.
     pub writes: Writes,
     /// Subscriptions and pushes.
@@ -144,6 +147,7 @@ impl Node {
             door: Admission::new(&context, &switches, &overload, &memory),
             overload,
             clients: Clients::new(&context, &connections, &records, &deregistrations),
+            refused_clients: RefusedClients::new(&context, &connections),
             writes: Writes::new(&context, &switches, &records, &memory, &deregistrations),
             watches,
             configuration_watches: Watches::new(&context, &connections),
@@ -176,7 +180,7 @@ impl Node {
 
     /// The components, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn components(&self) -> [&dyn Component; 20] {
+    fn components(&self) -> [&dyn Component; 21] {
         [
             &*self.overload,
             &*self.memory,
@@ -192,6 +196,7 @@ impl Node {
             &self.even_out,
             &*self.minority,
             &self.store_lag,
+            &self.refused_clients,
             &self.writes,
             &*self.fallbacks,
             &*self.pushes,

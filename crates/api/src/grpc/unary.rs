@@ -14,7 +14,7 @@ use rollcall_app::events::refusals::Refused;
 use rollcall_app::sender::Sender;
 use rollcall_core::{Limit, Limits};
 use rollcall_net::client_connection::Transport;
-use rollcall_node::rights::{ANONYMOUS, Identity};
+use rollcall_node::rights::{ANONYMOUS, Denial, Identity};
 use rollcall_node::{Call, CallChannel, Login, NodeError, Subject, Surface, Verb};
 use rollcall_runtime::executor::Executor;
 use rollcall_wire::generation::Generation;
@@ -87,6 +87,9 @@ impl Unary {
         match answer {
             Ok(body) => Message::answer(request_type.answer_type(), body),
             Err(mut failure) => {
+                if let Some(denial) = failure.denial {
+                    Box::pin(self.note_denial(transport, &observed.record, denial)).await;
+                }
                 let is_three = transport
                     .established()
                     .is_some_and(|connection| connection.generation == Generation::Three);
@@ -234,6 +237,17 @@ impl Unary {
             self.app.audit().note(entry.because(denial), Verdict::Refused);
         }
         answer.inspect_err(note)
+    }
+
+    /// Tells the node of a client that is refused for its credentials or permissions.
+    async fn note_denial(&self, transport: &Transport, record: &RequestRecord<'_>, denial: Denial) {
+        // The only attempt of a Go client may overtake the setup of its connection.
+        if let Some(connection) = transport.wait_established().await
+            && let Some(verb) = record.verb()
+        {
+            let refused = &self.exec.node().refused_clients;
+            refused.note_grpc(connection.id, record.identity(), verb, denial, self.exec.now());
+        }
     }
 
     /// Notes a refused registration. Reads the request again, so that accepted ones need not keep their names.

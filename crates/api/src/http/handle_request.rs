@@ -132,6 +132,9 @@ impl HttpApp {
             }
             Err(mut failure) => {
                 record.error = Some(failure.code.number.cast_signed());
+                if let Some(denial) = failure.denial {
+                    refusals::note_denial(self, &parts.headers, record, denial);
+                }
                 if route.path.ends_with("/login") {
                     failure = login::temporary_as_json(failure, route.api);
                 }

@@ -1,14 +1,21 @@
-//! Notes refused registrations and heartbeats, for `why`.
+//! Notes refused registrations and heartbeats for `why`, and refused clients for `status`.
 
 use std::net::IpAddr;
 
+use http::HeaderMap;
+use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::events::refusals::Refused;
-use rollcall_node::rights::Identity;
+use rollcall_node::rights::{Denial, Identity};
 
 use crate::http::app::HttpApp;
 use crate::http::request::params::Params;
 use crate::http::route::Operation;
 use crate::status_codes::HttpFailure;
+
+/// Start of the `User-Agent` of SDKs.
+const SDK_PREFIX: &str = "Nacos-";
+/// Headers that show an SDK whose `User-Agent` is that of its HTTP library.
+const SDK_HEADERS: [&str; 2] = ["client-version", "long-pulling-timeout"];
 
 /// Notes the failure of a request, if that is about an instance.
 #[cold]
@@ -39,4 +46,26 @@ pub(super) fn note(
 pub(super) fn note_admitted(app: &HttpApp, operation: &Operation, params: &Params, failure: &HttpFailure) {
     let sender = params.sender();
     note(app, (operation, params), (&sender.identity, sender.from), failure);
+}
+
+/// Tells the node of a client that is refused for its credentials or permissions.
+#[cold]
+pub(super) fn note_denial(app: &HttpApp, headers: &HeaderMap, record: &RequestRecord<'_>, denial: Denial) {
+    let agent = std::str::from_utf8(record.source.sdk).unwrap_or_default();
+    let sdk = if agent.starts_with(SDK_PREFIX) {
+        Some(agent)
+    } else {
+        SDK_HEADERS
+            .iter()
+            .any(|name| headers.contains_key(*name))
+            .then_some("")
+    };
+    let refused = &app.exec().node().refused_clients;
+    refused.note_http(
+        record.source.from,
+        sdk,
+        record.identity(),
+        denial,
+        app.exec().now(),
+    );
 }

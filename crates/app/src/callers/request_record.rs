@@ -85,6 +85,16 @@ impl<'a> RequestRecord<'a> {
         }
     }
 
+    /// Who has sent the request.
+    pub fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    /// What the request does, once that is known.
+    pub fn verb(&self) -> Option<Verb> {
+        self.verb
+    }
+
     pub(super) fn reads_configurations(&self) -> bool {
         match self.verb {
             Some(Verb::Read) => self.is_about_configurations,

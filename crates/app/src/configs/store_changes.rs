@@ -27,6 +27,10 @@ impl Configurations {
 
     /// Takes a change of the store, and tells everybody who listens.
     pub fn take(&self, change: Change, node: &Node, turn: &mut Turn<'_>) {
+        if matches!(change, Change::Complete) {
+            // The accounts have come with the configurations.
+            node.refused_clients.redo_now(turn);
+        }
         let Change::Release { key, which, .. } = &change else {
             self.table.take(change);
             return;

@@ -253,7 +253,7 @@ impl Connection {
         state.n_subscriptions -= n_ended;
     }
 
-    pub(super) fn n_subscriptions(&self) -> usize {
+    pub(crate) fn n_subscriptions(&self) -> usize {
         self.state.lock().n_subscriptions
     }
 

@@ -72,6 +72,15 @@ impl Rights {
         self.accounts.load().is_some()
     }
 
+    /// True for a caller whose user or machine token exists, also if it is locked.
+    pub(crate) fn knows(&self, identity: &Identity) -> bool {
+        match (identity, &*self.accounts.load()) {
+            (Identity::User(name, _), Some(all)) => all.users.contains_key(name) || all.locked.contains(name),
+            (Identity::Machine(name, _), Some(all)) => all.machines.contains_key(name),
+            _ => false,
+        }
+    }
+
     /// True while the node serves nobody, because it does not know the rights yet.
     pub(crate) fn is_waiting(&self) -> bool {
         self.login == Login::On && !self.has_accounts()
