@@ -141,6 +141,8 @@ CASES = [
     Case("RollcallTokenExpires", 30, {TOKEN_EXPIRY: f"{13 * DAY}x60"}, {TOKEN_EXPIRY: f"1200x19 {15 * DAY}x60"}),
     Case("RollcallSecretsRefused", 1, {SECRET_REFUSALS: "0 1x60"}, {SECRET_REFUSALS: "7x60"}),
     Case("RollcallSecretsUndecryptable", 2, nodes(UNDECRYPTABLE, "0x60", "3x60"), nodes(UNDECRYPTABLE, "0x60", "3x1 0x60")),
+    flag("RollcallTokensRevoked", 2, "rollcall_auth_revoked_clients", 1),
+    flag("RollcallApplicationsRefused", 10, "rollcall_auth_refused_clients", 1),
     flag("RollcallProxyFailing", 2, "rollcall_proxy_failing", 1),
     flag("RollcallPeerPortOpen", 30, "rollcall_peer_port_without_secret", 1),
     flag("RollcallOldSettingsKept", 1, "rollcall_old_settings_kept", 1),

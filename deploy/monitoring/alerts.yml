@@ -383,6 +383,24 @@ groups:
           summary: Some nodes of {{ $labels.job }} ask for a login, and others serve everybody.
           action: Set `auth` alike on all nodes, and restart those that differ, one at a time.
 
+      - alert: RollcallTokensRevoked
+        expr: rollcall_auth_revoked_clients > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing applications whose tokens are revoked."
+          action: >-
+            `rollcall status` names the user and the addresses. Restart these applications.
+
+      - alert: RollcallApplicationsRefused
+        expr: rollcall_auth_refused_clients > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing applications for their credentials or permissions."
+          action: >-
+            `rollcall status` has the reason and the addresses. Repair the account, or restart them with valid credentials.
+
       # The delay leaves out the tokens of short jobs.
       - alert: RollcallTokenExpires
         expr: rollcall_token_expiry_timestamp_seconds - time() < 14 * 86400

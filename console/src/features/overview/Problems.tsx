@@ -21,6 +21,7 @@ type Problem = Schema['Problem'];
 
 const SHOWN_AT_FIRST = 6;
 const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind', 'rolloutPaused'];
+const LOCKOUTS: Problem['kind'][] = ['tokensRevoked', 'tokenKeyUnknown', 'credentialsRefused', 'permissionsMissing'];
 
 function hasOnlySubscribers({ kind, unregistered }: Problem): boolean {
   return unregistered || kind === 'interfaceUnregistered';
@@ -31,6 +32,7 @@ function linkOf(problem: Problem): LinkOptions {
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
   if (kind === 'tokenExpires') return { to: '/administration', search: { tab: 'tokens' } };
+  if (LOCKOUTS.includes(kind)) return { to: '/administration', search: { tab: 'audit' } };
   if (kind === 'productionLinked') return { to: '/administration', search: { tab: 'namespaces' } };
   if (!subject) return { to: '/cluster' };
   if (kind === 'listenersBehind' || kind === 'secretsDenied' || kind === 'secretsRefused')

@@ -42,6 +42,14 @@ export const overviewMessages = defineMessages({
         'seems to be behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients. Without a proxy, upgrade the SDK: Python needs 2.0.3',
       grpcProxyFailing: () =>
         'is behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients. Without a proxy, upgrade the SDK: Python needs 2.0.3',
+      tokensRevoked: (count: number) =>
+        `Revoked tokens lock out ${plural(count, 'application')}. Restart them: most SDKs log in again only after hours`,
+      tokenKeyUnknown: (count: number) =>
+        `Tokens of an unknown key lock out ${plural(count, 'application')}. Restart them, or add the former key to token_keys unless it was stolen`,
+      credentialsRefused: (count: number) =>
+        `The credentials of ${plural(count, 'application')} are refused. Repair the account, or restart them with valid ones`,
+      permissionsMissing: (count: number) =>
+        `Calls of ${plural(count, 'application')} are refused for missing permissions. The audit log names the resources`,
       tokenExpires: () => 'A machine token in use expires within 14 days. Replace it, then remove it',
       secretsUndecryptable: (count: number) => `lacks the encryption key for ${plural(count, 'version')} of secrets`,
       clockAhead: (count: number) =>
@@ -159,6 +167,12 @@ export const overviewMessages = defineMessages({
         '前的代理疑似按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端。如果没有代理，请升级 SDK：Python 需要 2.0.3',
       grpcProxyFailing: () =>
         '前的代理按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端。如果没有代理，请升级 SDK：Python 需要 2.0.3',
+      tokensRevoked: (count) =>
+        `${formatNumber(count)} 个应用因令牌已吊销而被拒绝。请重启这些应用：多数 SDK 要数小时后才会重新登录`,
+      tokenKeyUnknown: (count) =>
+        `${formatNumber(count)} 个应用的令牌由未知密钥签发。请重启这些应用；若原密钥未泄露，也可将其加入 token_keys`,
+      credentialsRefused: (count) => `${formatNumber(count)} 个应用的凭据被拒绝。请修复账号，或换用有效凭据后重启`,
+      permissionsMissing: (count) => `${formatNumber(count)} 个应用因缺少权限而被拒绝。相关资源见审计日志`,
       tokenExpires: () => '使用中的机器令牌将在 14 天内过期。请更换后将其删除',
       secretsUndecryptable: (count) => `缺少 ${formatNumber(count)} 个机密版本的加密密钥`,
       clockAhead: (count) => `的时钟快了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,

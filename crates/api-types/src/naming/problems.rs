@@ -18,7 +18,7 @@ pub struct Problem {
     pub node: Option<String>,
     /// Since when, if that is known.
     pub since: Option<Time>,
-    /// The number of instances, subscribers, listeners or queries.
+    /// The number of instances, subscribers, listeners, queries or applications.
     pub count: Option<usize>,
     /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
     /// subscribers that wait for it.
@@ -131,6 +131,8 @@ pub enum ProblemKind {
     BridgeFailing,
     /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
     BridgeIncomplete,
+    /// `count` applications have used revoked tokens for a minute or more. `message` has the user and the addresses.
+    TokensRevoked,
     /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,
     /// or has lost its last instance.
     NoHealthyInstance,
@@ -149,6 +151,12 @@ pub enum ProblemKind {
     SecretsRefused,
     /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
     SecretsUndecryptable,
+    /// A note: `count` applications keep sending tokens that no key of the cluster has signed. `message` has the addresses.
+    TokenKeyUnknown,
+    /// A note: `count` applications keep being refused for their credentials. `message` has the reason and the addresses.
+    CredentialsRefused,
+    /// A note: `count` applications keep being refused for a missing permission. `message` has the account and the addresses.
+    PermissionsMissing,
     /// A note: callers of the service, which is in a production namespace, get instances of the sources in `message`.
     ProductionBorrows,
     /// A note: the fallback rule in `message` links a production namespace with an unmarked one.
@@ -202,6 +210,9 @@ impl ProblemKind {
             self,
             Self::CertificateExpires
                 | Self::TokenExpires
+                | Self::TokenKeyUnknown
+                | Self::CredentialsRefused
+                | Self::PermissionsMissing
                 | Self::ProductionBorrows
                 | Self::ProductionLinked
                 | Self::ProxyHeaderRefused

@@ -30,6 +30,7 @@ use crate::naming::overview_scans::{LocalClients, SharedData};
 use crate::naming::rights::shows_all;
 use crate::naming::series::{self, MINUTES, Minute};
 use crate::naming::{dismissal, dubbo, fallback_notes, names, pollers, rows};
+use crate::problems::lockouts::{self, Lockout};
 use crate::problems::ranking::fold;
 use crate::sender::Sender;
 
@@ -85,6 +86,8 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
             since: part.unconfirmed_since,
             ..Problem::new(ProblemKind::UnconfirmedLists)
         }));
+        let refused = parts.answers.iter().flat_map(|(_, part)| &part.lockouts);
+        problems.extend(lockouts::problems(refused));
         problems.extend(of_bridge(parts.answers.iter().map(|(_, part)| part.bridge)));
     }
     // Each reader of configurations meets this one.
@@ -280,6 +283,9 @@ pub(crate) struct OverviewPart {
     /// Problems and notes that members before 0.4.0 have no words for.
     #[serde(default)]
     further_problems: Vec<Problem>,
+    /// Members before 0.6.0 neither send nor read them.
+    #[serde(default)]
+    lockouts: Vec<Lockout>,
 }
 
 impl OverviewPart {
@@ -315,6 +321,11 @@ impl Question for OverviewHere {
         OverviewPart {
             clients,
             further_problems,
+            lockouts: if shows_all(&scope) {
+                lockouts::of_node(app.executor().node(), app.executor().now())
+            } else {
+                Vec::new()
+            },
             minutes: app.series().newest(self.n_minutes),
             has_unconfirmed_lists: unconfirmed_since.is_some(),
             unconfirmed_since,

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `self_checks` | what a node reads in its own metrics |
 //! | `refused_queries` | who has lately not got a configuration because of its secrets |
+//! | `lockouts` | applications that keep being refused for their credentials or permissions |
 //! | `proxies` | signs of a misconfigured proxy |
 //! | `store_report` | a problem of the store as members tell it to each other |
 //! | `diagnosis` | which node is at fault, when members complain of each other |
@@ -13,6 +14,7 @@
 pub(crate) mod diagnosis;
 #[cfg(test)]
 mod diagnosis_tests;
+pub(crate) mod lockouts;
 pub(crate) mod proxies;
 pub(crate) mod ranking;
 pub(crate) mod refused_queries;

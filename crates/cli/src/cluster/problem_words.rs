@@ -7,6 +7,10 @@ use crate::naming::selection::{arguments_for, short_name};
 use crate::output::counted;
 use crate::output::times::{age, exact};
 
+const AWAITS_IMPORT: &str = "the cluster awaits an import, so reads of missing configurations get 503";
+const BRIDGE_FAILING: &str =
+    "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail";
+
 /// What is wrong and since when, its effect, and the next step.
 pub(crate) fn sentence(problem: &Problem) -> String {
     let since = problem.since.map(|since| format!(", for {}", age(since)));
@@ -27,6 +31,12 @@ fn lack_of_instances(problem: &Problem, name: &str) -> String {
     } else {
         format!("{name} has no healthy instance")
     }
+}
+
+fn refused(problem: &Problem, reason: &str) -> String {
+    let applications = counted(problem.count.unwrap_or_default(), "application");
+    let clients = problem.message.as_deref().unwrap_or_default();
+    format!("the cluster refuses {applications} because of {reason} ({clients})")
 }
 
 /// What is wrong.
@@ -72,13 +82,8 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::UnconfirmedLists => {
             format!("the cluster has not confirmed the lists of {node}, which lacks the data of most members")
         }
-        Kind::AwaitsImport => {
-            "the cluster awaits an import, so reads of missing configurations get 503".into()
-        }
-        Kind::BridgeFailing => {
-            "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail"
-                .into()
-        }
+        Kind::AwaitsImport => AWAITS_IMPORT.into(),
+        Kind::BridgeFailing => BRIDGE_FAILING.into(),
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
@@ -89,6 +94,10 @@ pub(crate) fn finding(problem: &Problem) -> String {
             "listeners lack the permission for the secrets in {name}, so they get no change, and no content at their next start"
         ),
         Kind::SecretsRefused => format!("{name} was refused to {message} because of its secrets"),
+        Kind::TokensRevoked => refused(problem, "revoked tokens"),
+        Kind::TokenKeyUnknown => refused(problem, "tokens of an unknown key"),
+        Kind::CredentialsRefused => refused(problem, "unusable credentials"),
+        Kind::PermissionsMissing => refused(problem, "missing permissions"),
         Kind::TokenExpires => format!("the {message} is in use, and expires at {until}"),
         Kind::SecretsUndecryptable => format!("{node} lacks the encryption key for {versions} of secrets"),
         Kind::CertificateExpires => format!("the certificate of {node} for {message} expires at {until}"),
@@ -140,9 +149,7 @@ fn advice(problem: &Problem) -> String {
         Kind::DiskSlow => "Relieve the disk, or move data_dir to a faster one".into(),
         Kind::Store if names_its_node(problem) => "See `rollcall store`".into(),
         Kind::Store => "See `rollcall store` there".into(),
-        Kind::DiskFailing => {
-            "A restart may lose its latest data. Check the disk; its log names the file".into()
-        }
+        Kind::DiskFailing => "A restart may lose its latest data. Check the disk; its log names the file".into(),
         Kind::CertificateExpired => {
             "They refuse new connections. Replace its files before any restart".into()
         }
@@ -175,6 +182,10 @@ fn advice(problem: &Problem) -> String {
         Kind::SecretsRefused => {
             "That client may run without it. Check its token with `rollcall rights`, and restart it".into()
         }
+        Kind::TokensRevoked => "Restart them: most SDKs log in again only after hours".into(),
+        Kind::TokenKeyUnknown => "Restart them, or add the former key to `token_keys` unless it was stolen".into(),
+        Kind::CredentialsRefused => "Repair the account, or restart them with valid credentials. See `rollcall audit --contains refused`".into(),
+        Kind::PermissionsMissing => "See `rollcall audit --contains refused`, and `rollcall rights add`".into(),
         Kind::TokenExpires => "Give its users a new one, then remove it. See `rollcall tokens`".into(),
         Kind::SecretsUndecryptable => {
             format!("It refuses the contents that name them. See `rollcall secrets list --node {node}`")
