@@ -30,6 +30,16 @@ impl Printed {
         Ok(self.output)
     }
 
+    /// The output of a command that has succeeded, with one note that has this text.
+    ///
+    /// # Errors
+    /// The command has failed, or has said something else.
+    pub fn noted(self, text: &str) -> Result<String> {
+        let has_note = self.error.lines().count() == 1 && self.error.contains(text);
+        ensure!(self.code == 0 && has_note, "{self:?} without {text:?}");
+        Ok(self.output)
+    }
+
     /// Checks that exactly one line says why nothing was done.
     ///
     /// # Errors

@@ -110,7 +110,7 @@ async fn use_tokens(node: &Node) -> Result<String> {
     elsewhere.log_in("deployer", &token).await?.with_status(403)?;
     let short = http.with_token(&run(node, "tokens add short --roles shop --seconds 1").await?);
     gets(&short, READ, 403).await;
-    run(node, "tokens remove short").await?;
+    try_run(node, "tokens remove short").await?.noted("restart")?;
     short.call(READ).await?.refused(403, "invalid")?;
 
     let anna = http.with_token(&http.token_of("anna").await?);
@@ -119,7 +119,7 @@ async fn use_tokens(node: &Node) -> Result<String> {
         ("tokens rotate-key", 200),
         ("tokens rotate-key", 403),
     ] {
-        run(node, command).await?;
+        try_run(node, command).await?.noted("restart")?;
         anna.call(READ).await?.with_status(status)?;
     }
     let [one, other] =

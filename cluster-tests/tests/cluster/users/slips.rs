@@ -80,7 +80,7 @@ async fn a_password_file_is_read_as_people_save_it() -> Result<()> {
         fs::write(node.dir().join("password"), bytes)?;
         run(node, "users password nacos --password-file password")
             .await?
-            .ok()?;
+            .noted("restart")?;
         node.http()
             .log_in("nacos", &format!("größer {n}"))
             .await?

@@ -248,7 +248,7 @@ async fn the_account_whose_end_has_removed_an_instance_is_named() -> Result<()> 
         client.send_on("InstanceRequest", &service, request).await?;
         let why = format!("rollcall why {}", service.name);
         shell.shows(&why, &["is up"]).await?;
-        shell.ok(&format!("rollcall users {command} {user}")).await?;
+        shell.ok(&format!("rollcall users {command} {user} 2>&1")).await?;
         shell
             .shows(&why, &[&format!("logged in as user {user}, which was {fate}")])
             .await?;

@@ -182,13 +182,18 @@ async fn a_user_is_a_subject_and_not_a_name() -> Result<()> {
         .refused(400, "OIDC")?;
 
     for (command, status) in [("lock", 403), ("unlock", 200), ("revoke", 403)] {
-        admin.ok(&format!("rollcall users {command} OIDC_ann")).await?;
+        admin
+            .ok(&format!("rollcall users {command} OIDC_ann 2>&1"))
+            .await?;
         list(node, &renamed).await?.with_status(status).context(command)?;
     }
     list(node, &provider.token(&json!({"iat": now() + 1}))?)
         .await?
         .with_status(200)?;
-    admin.ok("rollcall users remove OIDC_ann").await?;
+    admin
+        .run("rollcall users remove OIDC_ann")
+        .await?
+        .noted("restart")?;
     list(node, &namesake).await?.with_status(200)?;
     list(node, &ann).await?.with_status(403).map(drop)
 }

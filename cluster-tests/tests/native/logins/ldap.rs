@@ -241,7 +241,10 @@ async fn a_backup_has_the_groups_and_their_roles() -> Result<()> {
     admin.shows("rollcall backup saved", &[]).await?;
     admin.ok(&format!("rollcall groups remove {mapping}")).await?;
     stands_for(node, &token, "LDAP_ann").await?;
-    admin.ok("rollcall users remove LDAP_ann").await?;
+    admin
+        .run("rollcall users remove LDAP_ann")
+        .await?
+        .noted("restart")?;
     stands_for(node, &token, "").await?;
 
     let (_other, other_admin) = start(Cluster::builder(1).with_login()).await?;

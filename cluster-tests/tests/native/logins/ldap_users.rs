@@ -50,7 +50,10 @@ async fn a_user_is_an_entry_and_not_a_name() -> Result<()> {
         logs_in_as(node, (name, "password-2"), user).await?;
     }
     check_fails(&admin, "carl", "user", "LDAP_carl belongs to another account").await?;
-    admin.ok("rollcall users remove LDAP_carl").await?;
+    admin
+        .run("rollcall users remove LDAP_carl")
+        .await?
+        .noted("restart")?;
     logs_in_as(node, ("carl", "password-2"), "LDAP_Carl").await?;
     admin
         .ok(r"rollcall groups remove ldap 'cn=\C3\89quipe \231' ROLE_VIEWER")

@@ -166,7 +166,7 @@ async fn a_token_in_use_is_a_note_in_its_last_two_weeks() -> Result<()> {
             .await
     };
     let first = end().await?;
-    shell.ok("rollcall tokens remove soon").await?;
+    shell.run("rollcall tokens remove soon").await?.noted("restart")?;
     assert!(!shell.ok("rollcall status").await?.contains("expires at"));
     assert_eq!(((end().await? - first) / 86_400.0).round(), 2.0);
     Ok(())

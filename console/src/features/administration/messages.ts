@@ -56,8 +56,9 @@ export const messages = defineMessages({
     unlock: 'Unlock',
     unlockText: 'The user can sign in again, and their former tokens work again.',
     revoke: 'End sessions',
-    revokeText: 'All sessions and tokens of the user end. Applications get no pushes until they have signed in again.',
-    removeUserText: 'The connections of the user end, and the instances of these connections are removed.',
+    revokeText: 'All sessions and tokens of the user end. Restart their applications, which get no changes until then.',
+    removeUserText:
+      'The connections of the user end, and the instances of these connections are removed. Their applications need a restart, also if you add the user again.',
 
     roles: 'Roles',
     role: 'Role',
@@ -126,7 +127,7 @@ export const messages = defineMessages({
     revokeTokenText: 'Calls with this token are refused at once, and its connections end.',
     rotateKey: 'Rotate session key',
     rotateKeyText:
-      'New sessions and logins get a new key. Those of the present key stay valid, and older ones end. Rotate twice to end all, also your own. Machine tokens stay.',
+      'New sessions and logins get a new key. Those of the present key stay valid, and older ones end. Rotate twice to end all, also your own, but restart the applications that log in with a password in between. Machine tokens stay.',
     keyRotated: 'The key is rotated',
 
     subjects: {
@@ -228,8 +229,8 @@ export const messages = defineMessages({
     unlock: '解锁',
     unlockText: '该用户可以重新登录，原有令牌也将恢复有效。',
     revoke: '结束会话',
-    revokeText: '该用户的所有会话和令牌将失效。应用重新登录前收不到推送。',
-    removeUserText: '该用户的连接会断开，这些连接注册的实例会被注销。',
+    revokeText: '该用户的所有会话和令牌将失效。请重启其应用，否则它们收不到变更。',
+    removeUserText: '该用户的连接会断开，这些连接注册的实例会被注销。即使重新添加该用户，其应用也需要重启。',
 
     roles: '角色',
     role: '角色',
@@ -297,7 +298,7 @@ export const messages = defineMessages({
     revokeTokenText: '使用该令牌的调用将立即被拒绝，其连接也会断开。',
     rotateKey: '轮换会话密钥',
     rotateKeyText:
-      '新的会话和登录将使用新密钥。当前密钥签发的仍然有效，更早的失效。轮换两次可结束全部会话，包括你自己的。机器令牌不受影响。',
+      '新的会话和登录将使用新密钥。当前密钥签发的仍然有效，更早的失效。轮换两次可结束全部会话，包括你自己的；两次之间请重启使用密码登录的应用。机器令牌不受影响。',
     keyRotated: '密钥已轮换',
 
     subjects: {

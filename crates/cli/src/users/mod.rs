@@ -1,6 +1,7 @@
 //! `rollcall users`, `roles`, `rights`, `tokens`, `who-can` and `audit`.
 
 pub(crate) mod error;
+mod restarts;
 mod table;
 
 use std::io::{IsTerminal, stdout};
@@ -119,6 +120,9 @@ async fn send(
     let response = client.send(request).await?;
     for warning in rollcall_domain::users::warning::read(response.headers()) {
         note(format_args!("warning: {warning}"));
+    }
+    if let Some(advice) = restarts::advice(row.name, arguments) {
+        note(format_args!("note: {advice}"));
     }
     let text = response.text().await?;
     let output = match (row.name, row.columns) {

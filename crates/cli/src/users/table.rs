@@ -49,6 +49,12 @@ const fn row(
 /// The command that needs one of its two files.
 pub(super) const SET_PASSWORD: &str = "users password";
 
+// The other commands that end tokens.
+pub(super) const REVOKE: &str = "users revoke";
+pub(super) const REMOVE_USER: &str = "users remove";
+pub(super) const REMOVE_TOKEN: &str = "tokens remove";
+pub(super) const ROTATE_KEY: &str = "tokens rotate-key";
+
 /// The command that prints lines of JSON.
 pub(super) const AUDIT: &str = "audit";
 /// The command whose resource may have the name of a namespace.
@@ -85,15 +91,18 @@ const RIGHT: &[Input] = &[
 pub(super) static ROWS: &[Row] = &[
     row("users", ("GET", "users"), &[], "username roles locked hasPassword", "Lists or changes users"),
     row("users add", ("POST", "users"), &[USER, PASSWORD, HASH, ROLES], "",
-        "Creates a user. Without a password, the user needs a client certificate"),
+        "Creates a user. Without a password, the user needs a client certificate. \
+         Applications of a removed user of this name need a restart"),
     row(SET_PASSWORD, ("PUT", "users"),
-        &[USER, PASSWORD, HASH, Flag("revokeTokens", "keep-tokens", "let present tokens work until their time is over")], "",
-        "Sets the password of a user, and revokes the tokens"),
+        &[USER, PASSWORD, HASH, Flag("revokeTokens", "keep-tokens", "let present tokens work until their time is over. \
+            Clients that send the password with each request, such as Node, stop at once")], "",
+        "Sets the password of a user, and revokes the tokens. Restart the user's applications"),
     row("users lock", ("PUT", "users"), &[USER, Fixed("locked", "true")], "",
         "Refuses all calls of a user, and closes the connections"),
     row("users unlock", ("PUT", "users"), &[USER, Fixed("locked", "false")], "", "Lets a user and the present tokens work again"),
-    row("users revoke", ("PUT", "users"), &[USER, Fixed("revokeTokens", "true")], "", "Revokes all tokens of a user"),
-    row("users remove", ("DELETE", "users"), &[USER], "", "Removes a user"),
+    row(REVOKE, ("PUT", "users"), &[USER, Fixed("revokeTokens", "true")], "",
+        "Revokes all tokens of a user. Restart the user's applications"),
+    row(REMOVE_USER, ("DELETE", "users"), &[USER], "", "Removes a user"),
     row("roles", ("GET", "roles"), &[], "role users tokens rights", "Lists roles, or changes the roles of a user"),
     row("roles add", ("POST", "roles"), &[USER, ROLE], "", "Gives a role to a user"),
     row("roles remove", ("DELETE", "roles"), &[USER, ROLE], "", "Takes a role from a user"),
@@ -105,9 +114,10 @@ pub(super) static ROWS: &[Row] = &[
         &[TOKEN, ROLES, Named("networks", "where it is valid, such as 10.0.0.0/8 [default: everywhere]"),
             Named("seconds", "time for which the token is valid [default: no end]")], "",
         "Creates a machine token, and prints it. Nobody can show it again"),
-    row("tokens remove", ("DELETE", "tokens"), &[TOKEN], "", "Revokes a machine token"),
-    row("tokens rotate-key", ("POST", "tokenKey"), &[], "",
-        "Makes a new key for tokens of users. The former key is valid until the next rotation"),
+    row(REMOVE_TOKEN, ("DELETE", "tokens"), &[TOKEN], "", "Revokes a machine token"),
+    row(ROTATE_KEY, ("POST", "tokenKey"), &[], "",
+        "Makes a new key for tokens of users. The former key is valid until the next rotation. \
+         Before a second one within token_life, restart the applications that log in with a password"),
     row(WHO_CAN, ("GET", "whoCan"),
         &[Word("action", "read or write"), Word("resource", "such as dev:DEFAULT_GROUP:naming/orders, cluster, or users")],
         "kind name", "Lists the users and machine tokens that may do something"),
