@@ -159,6 +159,7 @@ async fn a_check_counts_all_and_names_what_cannot_come() -> Result<()> {
     let node = cluster.node(0);
     let expected = [
         "Nacos 2.5.1, with logins",
+        "token.secret.key, or NACOS_AUTH_TOKEN) to token_keys, or restart them",
         "configurations 3",
         "gray releases 2",
         "persistent instances 2",

@@ -10,7 +10,7 @@ use rollcall_outbound::nacos::{AdminClient, ConfigName, NacosError};
 use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
-use super::findings::{Findings, Kind};
+use super::findings::{Findings, Kind, TOKEN_KEY_ADVICE};
 use super::inventory::{Inventory, for_all};
 use crate::config::import::ImportError;
 use crate::config::take_over::Former;
@@ -230,9 +230,10 @@ fn for_people(survey: &Survey) -> Output {
         &clients
     };
     let logins = if survey.logins { "with" } else { "without" };
+    let key = if survey.logins { TOKEN_KEY_ADVICE } else { "" };
     let verdict = survey.findings.gravest().map_or("All of it", |_| "All else");
     Output::Text(format!(
-        "Nacos {}, {logins} logins\n\n{nodes}\n{counts}\n{clients}\n{}{verdict} can come with `rollcall migrate import`.\n\
+        "Nacos {}, {logins} logins\n\n{nodes}\n{counts}\n{clients}\n{}{key}{verdict} can come with `rollcall migrate import`.\n\
          Not visible: scripts and other clients over HTTP, gray releases by tag that the history lacks, and weights or\n\
          metadata that operators have set for ephemeral instances. The history itself stays at Nacos.\n",
         Printable(&survey.version),

@@ -28,6 +28,10 @@ const SWITCHES: [(&str, &str); 8] = [
     ("overriddenServerStatus", "null"),
 ];
 
+/// The advice for a Nacos with logins. It is no finding, because no API shows the key, and nothing at Nacos can resolve it.
+pub(super) const TOKEN_KEY_ADVICE: &str = "Running applications keep the tokens of Nacos for hours. Before you switch them over, copy its key\n\
+     (nacos.core.auth.plugin.nacos.token.secret.key, or NACOS_AUTH_TOKEN) to token_keys, or restart them at the switch.\n\n";
+
 /// What is the matter with an item.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]

@@ -7,7 +7,7 @@ use rollcall_domain::import::protocol::{Options, Policy};
 use rollcall_migration::{Difference, Holdings, Presence, Subject};
 
 use super::comparison::Comparison;
-use super::findings::Findings;
+use super::findings::{Findings, TOKEN_KEY_ADVICE};
 use super::holdings;
 use super::inventory::{Inventory, for_all};
 use crate::config::import::pipeline::Pipeline;
@@ -74,8 +74,11 @@ pub(super) async fn run(
         Findings::left_behind(&import.inventory),
         pipeline.report.problems(),
     );
+    // With a bridge, applications move by a restart.
+    let keeps_tokens = import.inventory.server.has_auth && !for_bridge;
+    let key = if keeps_tokens { TOKEN_KEY_ADVICE } else { "" };
     let gap = if problems.is_empty() { "" } else { "\n" };
-    let output = Output::Text(format!("{findings}{problems}{gap}{comparison}\n{verdict}\n"));
+    let output = Output::Text(format!("{findings}{key}{problems}{gap}{comparison}\n{verdict}\n"));
     Ok(Outcome { output, code })
 }
 
