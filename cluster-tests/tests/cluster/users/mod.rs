@@ -7,6 +7,8 @@
 //! | `pushes.rs` | that pushes of every kind end with the right |
 //! | `revocation.rs` | revocations and starts while members are away |
 //! | `commands.rs` | the command line, machine tokens, keys, backups, the audit log, and where secrets may stand |
+//! | `restores.rs` | which tokens and connections survive a restore |
+//! | `lockouts.rs` | what `status` says about applications that stay refused |
 //! | `slips.rs` | warnings, password files, users of LDAP, and text of clients on terminals |
 //! | `temporary_refusals.rs` | logins at a node that starts, and after many wrong passwords |
 //! | `known_attacks.rs` | attacks that have worked against other servers |
@@ -15,7 +17,10 @@ mod commands;
 mod filters;
 mod first_start;
 mod known_attacks;
+#[cfg(feature = "full")]
+mod lockouts;
 mod pushes;
+mod restores;
 mod revocation;
 mod slips;
 mod temporary_refusals;
@@ -30,6 +35,16 @@ use serde_json::{Value, json};
 const READ: &str = "GET /nacos/v1/ns/instance/list?namespaceId=dev&serviceName=orders";
 /// Registers an instance of that service.
 const WRITE: &str = "POST /nacos/v1/ns/instance?namespaceId=dev&serviceName=orders&ip=10.0.0.1&port=1";
+/// A key for the setting `token_keys`.
+const TOKEN_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+
+/// The body of a gRPC request that does the same as [`WRITE`].
+fn registration() -> Value {
+    json!({
+        "namespace": "dev", "groupName": "DEFAULT_GROUP", "serviceName": "orders", "type": "registerInstance",
+        "instance": {"ip": "10.0.0.1", "port": 1},
+    })
+}
 
 /// Sends a gRPC request with a token.
 async fn send(client: &Client, token: &str, kind: &str, body: Value) -> Result<Answer> {

@@ -26,6 +26,7 @@ mod overload;
 mod override_expiry;
 mod pushing;
 mod quotas;
+mod refused_clients;
 mod relays;
 mod selecting;
 mod timer;
