@@ -359,9 +359,9 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         });
         builder.serve_connection(TokioIo::new(stream), service)
     });
-    let serve = |connection: Pin<&mut _>, context: &mut Context<'_>| {
-        streams.begin_poll();
-        let served: Poll<Result<(), BoxError>> = Future::poll(connection, context);
+    let serve = |mut connection: Pin<&mut _>, context: &mut Context<'_>| {
+        let served: Poll<Result<(), BoxError>> =
+            streams.drive(|| Future::poll(Pin::as_mut(&mut connection), context));
         let sent = socket.poll_send(context);
         if served.is_pending() {
             let _ = sent?;
