@@ -1,6 +1,7 @@
 //! Today's program serves the secrets and reviews that `record/guarded.py` has put in.
 
 use std::fs;
+use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::ClusterBuilder;
@@ -18,15 +19,20 @@ const BACKUP: &str = "guarded/backup.jsonl";
 
 /// Proposals expire, so the node runs a minute after the recording.
 fn settings(release: &str) -> Result<ClusterBuilder> {
-    let backup = fs::read_to_string(recorded(release, BACKUP))?;
+    settings_after(&recorded(release, "guarded"), 60, 1)
+}
+
+/// Settings with the keys in `folder`, for nodes that run so many seconds after the backup there was saved.
+pub(super) fn settings_after(folder: &Path, seconds: i64, n_nodes: usize) -> Result<ClusterBuilder> {
+    let backup = fs::read_to_string(folder.join("backup.jsonl"))?;
     let head: Value = serde_json::from_str(backup.lines().next().context("no line")?)?;
     let saved: Timestamp = head["time"].as_str().context("no time")?.parse()?;
     let clock = WallClock::prepare()?;
-    clock.set_ahead(saved.as_second() + 60 - Timestamp::now().as_second())?;
-    Ok(Cluster::builder(1).clock(0, &clock).flag("--auth", "on").flag(
-        "--encryption-keys-file",
-        &recorded(release, "guarded/keys").to_string_lossy(),
-    ))
+    clock.set_ahead(saved.as_second() + seconds - Timestamp::now().as_second())?;
+    let nodes = (0..n_nodes).fold(Cluster::builder(n_nodes), |nodes, node| nodes.clock(node, &clock));
+    Ok(nodes
+        .flag("--auth", "on")
+        .flag("--encryption-keys-file", &folder.join("keys").to_string_lossy()))
 }
 
 fn application(node: &Node, release: &str) -> Result<Http> {

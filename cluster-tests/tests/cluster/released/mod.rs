@@ -5,6 +5,7 @@
 mod bridged_data;
 mod guarded_data;
 mod level_7;
+mod level_8;
 mod native_api;
 #[cfg(feature = "all")]
 mod rolling_upgrade;
@@ -18,8 +19,8 @@ mod surface;
 mod library_of_3f39ca0;
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "4f144aa/library.rs"]
-mod library_of_4f144aa;
+#[path = "9cdebdb/library.rs"]
+mod library_of_9cdebdb;
 
 use std::path::{Path, PathBuf};
 
@@ -35,7 +36,9 @@ const WITH_BRIDGE: &str = "e44712b";
 const WITH_SECRETS: &str = "7d551c8";
 /// The first release with fallbacks, classes of secrets, owners of baselines, and the access log.
 const WITH_LEVEL_7: &str = "4f144aa";
-const RELEASES: [&str; 10] = [
+/// The first release with evictions, the second escaping of secrets, snapshot markers, checkpoints and tenures.
+const WITH_LEVEL_8: &str = "9cdebdb";
+const RELEASES: [&str; 11] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -46,6 +49,7 @@ const RELEASES: [&str; 10] = [
     WITH_BRIDGE,
     WITH_SECRETS,
     WITH_LEVEL_7,
+    WITH_LEVEL_8,
 ];
 
 /// This release and all later ones. The default run has only the newest.

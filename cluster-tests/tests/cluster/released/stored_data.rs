@@ -27,6 +27,13 @@ pub(crate) async fn upgraded(release: &str, settings: ClusterBuilder) -> Result<
 pub(super) async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Result<Cluster> {
     let cluster = settings.hold_back(0).launch();
     let node = cluster.node(0);
+    unpack(data_dir, node)?;
+    node.start();
+    node.ready().await;
+    Ok(cluster)
+}
+
+pub(super) fn unpack(data_dir: &Path, node: &Node) -> Result<()> {
     let mut archive = zip::ZipArchive::new(File::open(data_dir)?)?;
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index)?;
@@ -43,9 +50,7 @@ pub(super) async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Resul
         fs::create_dir_all(path.parent().context("no folder")?)?;
         fs::write(path, bytes)?;
     }
-    node.start();
-    node.ready().await;
-    Ok(cluster)
+    Ok(())
 }
 
 /// A disk snapshot counts for ten minutes only, so its wall time is moved to the present. Both files must begin with the same

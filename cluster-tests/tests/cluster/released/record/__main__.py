@@ -4,21 +4,23 @@
 
 PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
 and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip`, `client.rs`
-and the folder `guarded` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
+and the folders `guarded` and `level_8` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
 
 import sys
 import tempfile
 import zipfile
+from collections.abc import Callable
 from pathlib import Path
 
 from bridge import start_bridge
 from client_library import client_check
 from every_kind import fill
 from guarded import KEYS, fill_guarded
+from level_8 import fill_level_8, has_level_8, list_members
 from library import library_check
 from neighbours import serve_all
-from node import Node
+from node import HOST, Node
 from surface import native_api, surface
 
 
@@ -29,17 +31,26 @@ def archive_data(node: Node, file: Path) -> None:
                 archive.write(path, path.relative_to(node.data_dir))
 
 
-def record_guarded(program: Path, home: Path, folder: Path) -> None:
-    home.mkdir()
+def record_guarded(program: Path, home: Path, folder: Path, fill_node: Callable[[Node, Path], None], *flags: str) -> None:
+    home.mkdir(exist_ok=True)
     folder.mkdir(exist_ok=True)
     keys = folder / "keys"
     keys.write_text(KEYS, encoding="utf-8")
-    node = Node(program, home, "--auth", "on", "--admin-password", "password-of-nacos", "--encryption-keys-file", str(keys))
+    logins = ["--auth", "on", "--admin-password", "password-of-nacos"]
+    node = Node(program, home, *logins, "--encryption-keys-file", str(keys), *flags)
     try:
-        fill_guarded(node, folder)
+        fill_node(node, folder)
     finally:
         node.kill()
     archive_data(node, folder / "data_dir.zip")
+
+
+def record_level_8(program: Path, home: Path, folder: Path) -> None:
+    home.mkdir()
+    members = list_members(home, HOST)
+    # The logs of its thousands of publications would only make the recording large.
+    without_logs = ["--audit-log", "none", "--events-size", "0"]
+    record_guarded(program, home, folder, fill_level_8, "--member-file", str(members), "--history-size", "64KiB", *without_logs)
 
 
 def main(program: Path, sources: Path, folder: Path) -> None:
@@ -65,7 +76,9 @@ def main(program: Path, sources: Path, folder: Path) -> None:
             start_bridge(node)
             archive_data(node, folder / "bridged.zip")
         if node.has_command("secrets"):
-            record_guarded(program, Path(name) / "guarded", folder / "guarded")
+            record_guarded(program, Path(name) / "guarded", folder / "guarded", fill_guarded)
+        if has_level_8(node):
+            record_level_8(program, Path(name) / "level_8", folder / "level_8")
 
 
 if __name__ == "__main__":

@@ -44,6 +44,25 @@ mod address_server {
     }
 }
 
+mod applications {
+    use cluster_tests::applications::{self as released, *};
+    use std::hash::Hash;
+    const _: fn(released::Message) -> (Hosts, u64) = |it| it;
+    use released::Hosts as _;
+    use released::Applications as _;
+    struct Methods0(Hosts);
+    impl Methods0 {
+        fn of(instances: &[impl Hash]) -> Hosts { Hosts::of(instances) }
+    }
+    struct Methods3(Applications);
+    impl Methods3 {
+        fn subscribe(response: Message, now: u64) -> Applications { Applications::subscribe(response, now) }
+        fn push(&mut self, message: Message, now: u64) { Applications::push(&mut self.0, message, now) }
+        fn finish_start(&mut self) { Applications::finish_start(&mut self.0) }
+        fn stale(&self, current: Hosts) -> Vec<String> { Applications::stale(&self.0, current) }
+    }
+}
+
 mod attack {
     use cluster_tests::attack::{self as released, *};
     use anyhow::Result;
@@ -309,6 +328,22 @@ mod connection {
     }
 }
 
+mod daemon {
+    use cluster_tests::daemon::{self as released, *};
+    use std::net::SocketAddr;
+    use std::path::PathBuf;
+    use std::process::Command;
+    use anyhow::Result;
+    use released::Daemon as _;
+    async fn program(name: &str) -> Result<Command> { released::program(name).await }
+    async fn unpacked() -> Result<&'static PathBuf> { released::unpacked().await }
+    struct Methods0(Daemon);
+    impl Methods0 {
+        async fn start(name: &str, arguments: &[&str], settings: &str, address: SocketAddr) -> Result<Daemon> { Daemon::start(name, arguments, settings, address).await }
+        fn log(&self) -> String { Daemon::log(&self.0) }
+    }
+}
+
 mod earlier_release {
     use cluster_tests::earlier_release::{self as released, *};
     use std::path::PathBuf;
@@ -318,6 +353,7 @@ mod earlier_release {
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Previous { .. });
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Last { .. });
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::V0_3 { .. });
+    const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::V0_4 { .. });
     struct Methods0(EarlierRelease);
     impl Methods0 {
         fn program(self) -> Result<PathBuf> { EarlierRelease::program(self.0) }
@@ -327,6 +363,7 @@ mod earlier_release {
 mod faulty_disk {
     use cluster_tests::faulty_disk::{self as released, *};
     use std::path::Path;
+    use std::time::Duration;
     use anyhow::Result;
     use released::FaultyDisk as _;
     struct Methods0(FaultyDisk);
@@ -341,6 +378,7 @@ mod faulty_disk {
         fn copy_on_write(&self) -> Result<()> { FaultyDisk::copy_on_write(&self.0) }
         fn make_room(&self) -> Result<()> { FaultyDisk::make_room(&self.0) }
         fn slow_down(&self) -> Result<()> { FaultyDisk::slow_down(&self.0) }
+        fn delay_syncs(&self, delay: Duration) -> Result<()> { FaultyDisk::delay_syncs(&self.0, delay) }
     }
 }
 
@@ -423,6 +461,7 @@ mod http {
         async fn detail(&self, service: &Service, instance: &Instance) -> Result<Reply> { Http::detail(&self.0, service, instance).await }
         async fn services(&self, namespace: &str, group: &str, page: i64, size: i64) -> Result<(u64, Vec<String>)> { Http::services(&self.0, namespace, group, page, size).await }
         async fn is_ready(&self) -> Result<bool> { Http::is_ready(&self.0).await }
+        async fn unready_for(&self, code: &str) -> Result<()> { Http::unready_for(&self.0, code).await }
         async fn is_live(&self) -> Result<bool> { Http::is_live(&self.0).await }
         async fn cluster_nodes(&self) -> Result<Vec<(String, String)>> { Http::cluster_nodes(&self.0).await }
         async fn state(&self) -> Result<State> { Http::state(&self.0).await }
@@ -665,6 +704,7 @@ mod node {
         fn open_files(&self) -> Result<usize> { Node::open_files(&self.0) }
         async fn ready(&self) { Node::ready(&self.0).await }
         fn check(&self) -> Result<()> { Node::check(&self.0) }
+        fn expect_divergence(&self) { Node::expect_divergence(&self.0) }
         fn dir(&self) -> &Path { Node::dir(&self.0) }
         fn log_path(&self) -> PathBuf { Node::log_path(&self.0) }
         fn log(&self) -> String { Node::log(&self.0) }
@@ -711,6 +751,12 @@ mod reaper {
     fn forget_dir(dir: &std::path::Path) { released::forget_dir(dir) }
 }
 
+mod replicas {
+    use cluster_tests::replicas::{self as released, *};
+    use cluster_tests::cluster::Cluster;
+    async fn found_equal(cluster: &Cluster) { released::found_equal(cluster).await }
+}
+
 mod sdk {
     use cluster_tests::sdk::{self as released, *};
     use std::collections::BTreeSet;
@@ -725,10 +771,12 @@ mod sdk {
     impl Methods0 {
         async fn start(servers: Vec<SocketAddr>, first: usize) -> SdkClient { SdkClient::start(servers, first).await }
         async fn with_pause(servers: Vec<SocketAddr>, first: usize, pause: Duration) -> SdkClient { SdkClient::with_pause(servers, first, pause).await }
+        async fn patient(servers: Vec<SocketAddr>, first: usize) -> SdkClient { SdkClient::patient(servers, first).await }
         async fn register(&self, service: &Service, instance: &Instance) -> Result<()> { SdkClient::register(&self.0, service, instance).await }
         async fn batch(&self, service: &Service, instances: &[Instance]) -> Result<()> { SdkClient::batch(&self.0, service, instances).await }
         async fn subscribe(&self, service: &Service) -> Result<()> { SdkClient::subscribe(&self.0, service).await }
         fn latest(&self, service: &Service) -> Option<List> { SdkClient::latest(&self.0, service) }
+        fn check_applications(&self, service: &Service, current: &List) -> Result<()> { SdkClient::check_applications(&self.0, service, current) }
         fn server(&self) -> Option<SocketAddr> { SdkClient::server(&self.0) }
         fn sessions(&self) -> u64 { SdkClient::sessions(&self.0) }
         fn lost(&self) -> BTreeSet<String> { SdkClient::lost(&self.0) }
@@ -888,15 +936,18 @@ mod wait {
     async fn eventually<T, F, Fut>(what: &str, within: Duration, check: F) -> T where F: FnMut() -> Fut, Fut: Future<Output = Result<T>>, { released::eventually(what, within, check).await }
     async fn try_eventually<T, F, Fut>(within: Duration, mut check: F) -> Result<T> where F: FnMut() -> Fut, Fut: Future<Output = Result<T>>, { released::try_eventually(within, check).await }
     async fn always<F, Fut>(what: &str, during: Duration, mut check: F) where F: FnMut() -> Fut, Fut: Future<Output = Result<()>>, { released::always(what, during, check).await }
+    async fn subscriptions_settled() { released::subscriptions_settled().await }
 }
 
 mod wall_clock {
     use cluster_tests::wall_clock::{self as released, *};
+    use std::time::Duration;
     use anyhow::Result;
     use released::WallClock as _;
     struct Methods0(WallClock);
     impl Methods0 {
         fn prepare() -> Result<WallClock> { WallClock::prepare() }
         fn set_ahead(&self, seconds: i64) -> Result<()> { WallClock::set_ahead(&self.0, seconds) }
+        fn skip(&self, time: Duration) -> Result<()> { WallClock::skip(&self.0, time) }
     }
 }
