@@ -40,7 +40,8 @@ export const instanceMessages = defineMessages({
       metadata: (what: string) => `Metadata of ${what}`,
     },
     effects: {
-      disable: 'Clients no longer get it. This ends when it deregisters over HTTP, or has been gone for a day.',
+      disable:
+        'Clients no longer get it. This ends when it deregisters, as in a graceful restart, or has been gone for a day. A quarantine outlasts restarts.',
       enable: 'Clients get it again. This also ends a quarantine.',
       quarantine: 'Clients no longer get it, however often it registers again.',
       weight: 'Clients get this weight in place of the registered one. With 0 they send it nothing.',
@@ -101,7 +102,8 @@ export const instanceMessages = defineMessages({
       metadata: (what) => `${what} 的元数据`,
     },
     effects: {
-      disable: '客户端将不再获得它。实例通过 HTTP 注销或消失一天后，下线状态自动结束。',
+      disable:
+        '客户端将不再获得它。实例注销（例如正常重启）或消失一天后，下线状态自动结束。如需在重启后继续生效，请使用隔离。',
       enable: '客户端将重新获得它，隔离也会同时解除。',
       quarantine: '无论它重新注册多少次，客户端都不会获得它。',
       weight: '客户端将使用此权重而非注册值。权重为 0 时不再接收流量。',

@@ -190,7 +190,7 @@ pub struct InstanceSelector {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum InstanceAction {
-    /// Hides them from clients. This also ends when an instance deregisters over HTTP, or has been gone for a day.
+    /// Hides them from clients. Unlike `quarantine`, this also ends when an instance deregisters, or has been gone for a day.
     Disable,
     /// Shows them again: ends `disable` and `quarantine`, and overrides a publisher that has disabled its instance.
     #[default]
