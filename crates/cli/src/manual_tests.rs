@@ -1,4 +1,4 @@
-//! Generates the tables of commands in `cli.md` from their help. The page only decides where each first word has its rows.
+//! Generates the sections of commands in `cli.md` from their help. The page only decides where each first word has its sections.
 
 #[path = "../../../cluster-tests/tests/cluster/manual/generated_tables.rs"]
 mod generated_tables;
@@ -9,16 +9,12 @@ use clap::{Arg, Command};
 
 use crate::arguments::for_completion;
 
-/// Flags of many commands. The page explains them once, so rows only name them.
+/// Flags of many commands. The page explains them once, so sections only name them.
 const COMMON: [&str; 4] = ["namespace", "all-namespaces", "group", "json"];
 
-/// The rows of a command and of all below it. One that only groups others has none.
-fn rows(command: &mut Command) -> String {
-    let usage = command
-        .render_usage()
-        .to_string()
-        .replace(" [OPTIONS]", "")
-        .replace('|', "\\|");
+/// The sections of a command and of all below it. One that only groups others has none.
+fn sections(command: &mut Command) -> String {
+    let usage = command.render_usage().to_string().replace(" [OPTIONS]", "");
     let usage = usage
         .lines()
         .next()
@@ -26,10 +22,11 @@ fn rows(command: &mut Command) -> String {
         .trim_start_matches("Usage: rollcall ");
     let mut text = String::new();
     if !command.is_subcommand_required_set() {
-        let (meaning, arguments) = (meaning(command), arguments(command));
-        text = format!("| `{usage}` | {meaning} | {arguments} |\n");
+        let name = command.get_bin_name().unwrap();
+        let meaning = meaning(command);
+        text = format!("\n### {name}\n\n`{usage}`: {meaning}.\n{}", arguments(command));
     }
-    text.extend(subcommands(command).map(rows));
+    text.extend(subcommands(command).map(sections));
     text
 }
 
@@ -47,7 +44,7 @@ fn meaning(command: &Command) -> String {
         .map(ToString::to_string)
         .unwrap_or_default();
     let remarks = remarks.split("Example").next().unwrap();
-    cell(format!("{about}. {remarks}").trim_end().trim_end_matches('.'))
+    escaped(format!("{about}. {remarks}").trim_end().trim_end_matches('.'))
 }
 
 fn arguments(command: &Command) -> String {
@@ -62,7 +59,7 @@ fn arguments(command: &Command) -> String {
                     .map_or(format!("`--{long}`"), |short| format!("`-{short}`")),
             );
         } else if let Some(help) = argument.get_help() {
-            let mut line = format!("`{argument}` {}", cell(&help.to_string()));
+            let mut line = format!("`{argument}` {}", escaped(&help.to_string()));
             if let [default] = argument.get_default_values()
                 && argument.get_action().takes_values()
                 && !argument.is_hide_default_value_set()
@@ -73,12 +70,15 @@ fn arguments(command: &Command) -> String {
         }
     }
     lines.extend((!common.is_empty()).then(|| common.join(", ")));
-    lines.join("<br>")
+    if lines.is_empty() {
+        return String::new();
+    }
+    format!("\n- {}\n", lines.join("\n- "))
 }
 
-/// Escapes a help text for a cell of a table.
-fn cell(text: &str) -> String {
-    text.replace('\n', " ").replace('|', "\\|").replace('*', "\\*")
+/// Escapes a help text for one line of Markdown.
+fn escaped(text: &str) -> String {
+    text.replace('\n', " ").replace('*', "\\*")
 }
 
 #[test]
@@ -86,20 +86,18 @@ fn the_tables_of_the_manual_are_those_of_the_commands() {
     let mut program = for_completion();
     program.build();
     let mut by_name: BTreeMap<_, _> = subcommands(&mut program)
-        .map(|command| (command.get_name().to_owned(), rows(command)))
+        .map(|command| (command.get_name().to_owned(), sections(command)))
         .collect();
-    let generate = |old: &str| {
-        let mut table = "\n| command | what it does | arguments |\n| --- | --- | --- |\n".to_owned();
+    let generate = |old: &str| -> String {
         let names = old
             .lines()
-            .filter_map(|line| line.strip_prefix("| `")?.split([' ', '`']).next());
-        table.extend(names.filter_map(|name| by_name.remove(name)));
-        table
+            .filter_map(|line| line.strip_prefix("### rollcall ")?.split(' ').next());
+        names.filter_map(|name| by_name.remove(name)).collect()
     };
     generated_tables::check("../../docs/reference/cli.md", generate).unwrap();
     let missing: String = by_name.into_values().collect();
     assert!(
         missing.is_empty(),
-        "add these rows to a table of cli.md:\n{missing}"
+        "add these sections to a generated part of cli.md:\n{missing}"
     );
 }
