@@ -38,6 +38,7 @@ pub(crate) fn describe() -> Vec<Command> {
     let one = |name, row: &Row| {
         let command = Command::new(name)
             .about(row.about)
+            .after_help(restarts::help(row.name))
             .args(row.inputs.iter().filter_map(argument));
         match row.name {
             AUDIT => command

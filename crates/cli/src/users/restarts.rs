@@ -2,7 +2,21 @@
 
 use clap::ArgMatches;
 
-use super::table::{REMOVE_TOKEN, REMOVE_USER, REVOKE, ROTATE_KEY, SET_PASSWORD};
+use super::table::{ADD_USER, REMOVE_TOKEN, REMOVE_USER, REVOKE, ROTATE_KEY, SET_PASSWORD};
+
+/// The closing remark in the help of this command.
+pub(super) fn help(command: &str) -> Option<&'static str> {
+    Some(match command {
+        ADD_USER => "Applications of a removed user of this name need a restart.",
+        SET_PASSWORD => {
+            "Even with --keep-tokens, clients that send the password with each request (Node) stop at once."
+        }
+        ROTATE_KEY => {
+            "Before a second one within token_life, restart the applications that log in with a password."
+        }
+        _ => return None,
+    })
+}
 
 /// Says which applications to restart after this command, if it ends credentials.
 pub(super) fn advice(command: &str, arguments: &ArgMatches) -> Option<String> {

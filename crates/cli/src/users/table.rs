@@ -49,7 +49,8 @@ const fn row(
 /// The command that needs one of its two files.
 pub(super) const SET_PASSWORD: &str = "users password";
 
-// The other commands that end tokens.
+// The other commands after which applications may need a restart.
+pub(super) const ADD_USER: &str = "users add";
 pub(super) const REVOKE: &str = "users revoke";
 pub(super) const REMOVE_USER: &str = "users remove";
 pub(super) const REMOVE_TOKEN: &str = "tokens remove";
@@ -90,12 +91,10 @@ const RIGHT: &[Input] = &[
 #[rustfmt::skip]
 pub(super) static ROWS: &[Row] = &[
     row("users", ("GET", "users"), &[], "username roles locked hasPassword", "Lists or changes users"),
-    row("users add", ("POST", "users"), &[USER, PASSWORD, HASH, ROLES], "",
-        "Creates a user. Without a password, the user needs a client certificate. \
-         Applications of a removed user of this name need a restart"),
+    row(ADD_USER, ("POST", "users"), &[USER, PASSWORD, HASH, ROLES], "",
+        "Creates a user. Without a password, the user needs a client certificate"),
     row(SET_PASSWORD, ("PUT", "users"),
-        &[USER, PASSWORD, HASH, Flag("revokeTokens", "keep-tokens", "let present tokens work until their time is over. \
-            Clients that send the password with each request, such as Node, stop at once")], "",
+        &[USER, PASSWORD, HASH, Flag("revokeTokens", "keep-tokens", "let present tokens work until their time is over")], "",
         "Sets the password of a user, and revokes the tokens. Restart the user's applications"),
     row("users lock", ("PUT", "users"), &[USER, Fixed("locked", "true")], "",
         "Refuses all calls of a user, and closes the connections"),
@@ -117,8 +116,7 @@ pub(super) static ROWS: &[Row] = &[
         "Creates a machine token, and prints it. Nobody can show it again"),
     row(REMOVE_TOKEN, ("DELETE", "tokens"), &[TOKEN], "", "Revokes a machine token"),
     row(ROTATE_KEY, ("POST", "tokenKey"), &[], "",
-        "Makes a new key for tokens of users. The former key is valid until the next rotation. \
-         Before a second one within token_life, restart the applications that log in with a password"),
+        "Makes a new key for tokens of users. The former key is valid until the next rotation"),
     row(WHO_CAN, ("GET", "whoCan"),
         &[Word("action", "read or write"), Word("resource", "such as dev:DEFAULT_GROUP:naming/orders, cluster, or users")],
         "kind name", "Lists the users and machine tokens that may do something"),
