@@ -166,7 +166,7 @@ fn has_no_gaps(watch: &Watch) -> Result<()> {
 
 /// KF-065, KF-083, KF-101: when a node is killed, no living instance is lost. After the restart of a node every change
 /// reaches all subscribers. All clients of the dead node are connected again (here 120 in total).
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_node_leaves_no_gap_in_any_list() -> Result<()> {
     kill_a_node(40).await
@@ -219,7 +219,7 @@ async fn kill_a_node(clients_per_node: u16) -> Result<()> {
 }
 
 /// KF-113: a rolling restart causes no missing instance.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_leaves_no_gap_in_any_list() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -248,7 +248,7 @@ async fn a_rolling_restart_leaves_no_gap_in_any_list() -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hung_node_leaves_no_gap_in_any_list() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -299,7 +299,7 @@ struct Written {
 
 /// A member hangs. Clients that write through other members wait for it once, for half a second, and no write is
 /// refused. The test prints the times.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_pass_a_hung_owner_after_one_time_out_in_time() -> Result<()> {
     const WRITERS: u16 = 8;
@@ -452,20 +452,20 @@ async fn blames_nobody_after_a_freeze(n_nodes: usize) -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_040_a_single_node_that_was_frozen_blames_nobody() -> Result<()> {
     blames_nobody_after_a_freeze(1).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_040_a_member_that_was_frozen_blames_nobody() -> Result<()> {
     blames_nobody_after_a_freeze(3).await
 }
 
 /// KF-084: a planned stop causes no missing instance.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_terminated_node_stops_in_good_order() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -558,7 +558,7 @@ async fn the_owner_of_a_dead_nodes_services_is_another_node() -> Result<()> {
 }
 
 /// KF-063: a client that loses its network without a word is removed everywhere within 45 s.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_client_whose_network_is_cut_without_a_word_is_gone() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -662,7 +662,7 @@ async fn a_client_deregisters_at_another_node_when_its_node_has_just_died() -> R
     cluster.node(0).http().list(&service).await?.expect(&NO_ADDRESS)
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_deregisters_at_another_node_when_its_node_hangs() -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));
@@ -685,7 +685,7 @@ async fn a_client_deregisters_at_another_node_while_its_node_stops() -> Result<(
     deregister_elsewhere(&cluster, &service, &instances).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_deregisters_instances_that_came_from_the_disk() -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));
@@ -699,13 +699,13 @@ async fn a_client_deregisters_instances_that_came_from_the_disk() -> Result<()> 
     deregister_elsewhere(&cluster, &service, &instances).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deregistered_instance_does_not_come_back_from_an_older_copy_on_disk() -> Result<()> {
     restart_after_a_deregistration(3).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deregistered_instance_does_not_come_back_while_its_member_stays_down() -> Result<()> {
     restart_after_a_deregistration(2).await

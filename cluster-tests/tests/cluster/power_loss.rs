@@ -91,7 +91,7 @@ pub(crate) async fn copied(cluster: &Cluster) {
     }
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn with_a_copy_the_lists_are_there_and_each_row_waits_for_its_client_in_time() -> Result<()> {
     let cluster = Cluster::builder(3)
@@ -136,7 +136,7 @@ async fn all_nodes_may_be_restarted_at_one_moment() -> Result<()> {
 }
 
 /// Without a third member, two nodes that have never run know that there is no copy to wait for.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
     let began = Clock::now();
@@ -148,7 +148,7 @@ async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
 }
 
 /// Two nodes have new disks and start first. They must not serve without the data of the third.
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_without_a_copy_wait_for_the_one_that_has_it() -> Result<()> {
     let cluster = Cluster::builder(3).start().await;
@@ -172,7 +172,7 @@ async fn nodes_without_a_copy_wait_for_the_one_that_has_it() -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_copy_the_lists_are_empty_until_clients_return() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--ephemeral-copy", "0s").start().await;
@@ -210,7 +210,7 @@ async fn a_damaged_copy_does_not_stop_the_start() -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_snapshot_brings_back_nothing_that_was_deregistered_meanwhile() -> Result<()> {
     let (cluster, service) = (Cluster::start(3).await, Service::unique("late"));

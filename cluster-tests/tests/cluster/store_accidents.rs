@@ -120,7 +120,7 @@ async fn is_a_copy(copy: &Node, original: &Node) -> Result<()> {
 }
 
 /// UR-49
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn copies_with_a_list_of_their_own_do_not_reach_production() -> Result<()> {
     for (n_copies, is_renamed) in [(1, false), (3, false), (3, true)] {
@@ -225,7 +225,7 @@ async fn settled_voters(cluster: &Cluster, node: usize, n_voters: usize) {
 }
 
 /// UR-50
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn another_cluster_on_the_address_of_a_member_gets_a_store_of_its_own() -> Result<()> {
     for (name, cause) in [
@@ -279,7 +279,7 @@ async fn another_cluster_on_the_address_of_a_member_gets_a_store_of_its_own() ->
 }
 
 /// UR-51
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn three_copies_of_a_prepared_node_refuse_writes_until_one_is_left() -> Result<()> {
     let prepared = Cluster::start(1).await;
@@ -349,7 +349,7 @@ async fn a_node_whose_data_are_deleted_while_it_runs_refuses_writes_and_gives_a_
 }
 
 /// UR-58
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn one_node_grows_to_three_and_five_without_a_pause_and_shrinks_to_another_one() -> Result<()> {
     let builder = Cluster::builder(5)
@@ -378,7 +378,7 @@ async fn one_node_grows_to_three_and_five_without_a_pause_and_shrinks_to_another
     are_unharmed(&cluster, &[4]).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn all_addresses_may_change_or_be_swapped_and_a_dead_node_may_get_a_new_one() -> Result<()> {
     let cluster = production(with_spare_nodes(3)).await;
@@ -421,7 +421,7 @@ async fn an_empty_node_that_finds_only_itself_waits_and_joins_the_old_store() ->
     are_unharmed(&cluster, &PRODUCTION).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn without_an_expected_number_a_lone_empty_node_is_unready_beyond_the_gate_limit_and_then_founds()
 -> Result<()> {
@@ -464,7 +464,7 @@ async fn one_truncated_member_file_expels_nobody() -> Result<()> {
     are_unharmed(&cluster, &[leader, third]).await
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn without_a_quorum_an_empty_node_waits_only_while_a_ready_member_has_the_store() -> Result<()> {
     let cluster = production(with_spare_nodes(0).flag("--gate-limit", "4s")).await;
