@@ -644,7 +644,7 @@ async fn deregister_elsewhere(cluster: &Cluster, service: &Service, instances: &
 }
 
 /// Starts nodes whose orphans outlast the test.
-async fn with_long_grace() -> Cluster {
+pub(crate) async fn with_long_grace() -> Cluster {
     let builder = Cluster::builder(3).flag("--orphan-gone", "120s");
     builder.flag("--orphan-unreachable", "120s").start().await
 }

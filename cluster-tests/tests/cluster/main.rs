@@ -12,6 +12,7 @@ mod audit_rotation;
 mod backup;
 mod bad_input;
 mod beats;
+mod complete_lists;
 mod config;
 mod configuration_cache;
 mod configurations;
