@@ -230,9 +230,10 @@ async fn poll(http: &Http, data_id: &str, waits: bool) -> Result<String> {
     if !waits {
         request = request.header("Long-Pulling-Timeout-No-Hangup", "true");
     }
-    let request = request.header("Long-Pulling-Timeout", "30000");
+    // Both timeouts outlast every deadline of the test.
+    let request = request.header("Long-Pulling-Timeout", "120000");
     let reply = http
-        .send(request.form(&[("Listening-Configs", asked)]).timeout(WHOLE))
+        .send(request.form(&[("Listening-Configs", asked)]).timeout(3 * WHOLE))
         .await?;
     Ok(reply.with_status(200)?.text)
 }

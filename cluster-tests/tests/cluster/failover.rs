@@ -490,7 +490,10 @@ async fn a_terminated_node_stops_in_good_order() -> Result<()> {
 #[cfg(feature = "extended")]
 #[tokio::test]
 async fn clients_that_die_with_their_node_are_gone_after_the_grace() -> Result<()> {
-    let cluster = Cluster::start(3).await;
+    let cluster = Cluster::builder(3)
+        .flag("--orphan-unreachable", "10m")
+        .start()
+        .await;
     let service = Service::unique("doomed");
     let (doomed, survivor) = (cluster.node(0).client().await?, cluster.node(1).client().await?);
     doomed.register(&service, &Instance::at("10.9.0.4", 1)).await?;

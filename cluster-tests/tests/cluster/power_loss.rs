@@ -12,6 +12,8 @@ use tokio::time::Instant as Clock;
 const SECOND: Duration = Duration::from_secs(1);
 /// Time for which instances from a copy are kept.
 const GRACE: Duration = Duration::from_secs(12);
+/// A node stops waiting for copies after this time, whatever its `gate_limit`. No setting puts it out of reach.
+const COPY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The instances registered before the loss of power.
 pub(crate) struct Fleet {
@@ -140,11 +142,16 @@ async fn all_nodes_may_be_restarted_at_one_moment() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
     let began = Clock::now();
-    let cluster = Cluster::builder(3).hold_back(2).launch();
+    let cluster = Cluster::builder(3)
+        .flag("--gate-limit", "10m")
+        .hold_back(2)
+        .launch();
     for node in &cluster.nodes()[..2] {
         node.ready().await;
     }
-    ensure_within("the start", began.elapsed(), SOON)
+    let took = began.elapsed();
+    ensure!(took < COPY_TIMEOUT, "the nodes waited for copies: {took:?}");
+    ensure_within("the start", took, SOON)
 }
 
 /// Two nodes have new disks and start first. They must not serve without the data of the third.

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload;
 use cluster_tests::speed::ensure_within;
-use cluster_tests::{Acks, ClientOptions, Instance, Service, SharedCluster};
+use cluster_tests::{Acks, ClientOptions, Cluster, Instance, Service, SharedCluster};
 use reqwest::Method;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -92,11 +92,10 @@ async fn a_negative_threshold_acts_as_zero() -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "full")]
+#[cfg(feature = "extended")]
 #[tokio::test]
-async fn an_acknowledgement_counts_by_its_code_and_one_that_says_no_brings_the_list_again_in_time()
--> Result<()> {
-    let cluster = CLUSTER.get().await;
+async fn a_refused_push_is_repeated_before_its_timeout() -> Result<()> {
+    let cluster = Cluster::builder(1).flag("--push-timeout", "10m").start().await;
     let options = ClientOptions::default().acks(Acks::DetectionOnly);
     let client = cluster.node(0).client_with(options).await?;
     let service = Service::unique("acked");
@@ -108,9 +107,19 @@ async fn an_acknowledgement_counts_by_its_code_and_one_that_says_no_brings_the_l
     client.send_up(payload("NotifySubscriberResponse", &refusal))?;
     let again = client.next_push(SOON).await?;
     ensure!(again.json()?["serviceInfo"]["name"] == service.name.as_str());
-    ensure_within("the second push", start.elapsed(), PUSH_TIMEOUT)?;
+    ensure_within("the second push", start.elapsed(), PUSH_TIMEOUT)
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn an_acknowledgement_counts_by_its_code() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let options = ClientOptions::default().acks(Acks::DetectionOnly);
+    let client = cluster.node(0).client_with(options).await?;
+    client.subscribe(&Service::unique("acked"), "").await?;
+    let push = client.next_push(SOON).await?;
     // Python clients do not send `success`.
-    let id = again.json()?["requestId"].as_str().context("no id")?.to_owned();
+    let id = push.json()?["requestId"].as_str().context("no id")?.to_owned();
     let accepted = json!({"resultCode": 200, "errorCode": 0, "requestId": id});
     client.send_up(payload("NotifySubscriberResponse", &accepted))?;
     let more = client.next_push(PUSH_TIMEOUT + Duration::from_secs(2)).await;

@@ -27,6 +27,25 @@ async fn is_listed(node: &Node, service: &Service) -> Result<()> {
     node.http().list(service).await?.expect(&[instance().address()])
 }
 
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn the_instance_of_a_closed_connection_waits_for_no_timeout() -> Result<()> {
+    let cluster = Cluster::builder(1)
+        .flag("--drop-after", "10m")
+        .flag("--orphan-gone", "10m")
+        .flag("--orphan-unreachable", "10m")
+        .flag("--busy-after", "0s")
+        .start()
+        .await;
+    let service = Service::unique("closed");
+    let client = cluster.node(0).client().await?;
+    client.register(&service, &instance()).await?;
+    is_listed(cluster.node(0), &service).await?;
+    drop(client);
+    cluster.eventually_listed(&service, &[""; 0]).await;
+    Ok(())
+}
+
 /// The frames wait in the kernel, and arrive at once.
 async fn during_a_pause(node: &Node, connection: &mut RawConnection, frames: &[u8]) -> Result<()> {
     node.freeze();
