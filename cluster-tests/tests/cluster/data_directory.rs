@@ -19,7 +19,6 @@ async fn the_log_has_absolute_paths_for_a_relative_data_dir() -> Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_start_names_a_file_system_that_cannot_sync_a_directory() -> Result<()> {
     let cluster = Cluster::builder(1).disk(0).hold_back(0).launch();

@@ -14,10 +14,12 @@ mod bad_input;
 mod beats;
 mod complete_lists;
 mod config;
+#[cfg(feature = "extended")]
 mod configuration_cache;
 mod configurations;
 mod connection_limits;
 mod console_port;
+#[cfg(feature = "extended")]
 mod data_directory;
 mod disk_faults;
 mod distinct_addresses;

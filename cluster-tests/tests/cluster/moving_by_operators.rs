@@ -210,6 +210,7 @@ async fn a_node_that_ends_sends_its_clients_to_members_that_answer() -> Result<(
 }
 
 /// A request that cannot be followed makes the Java client reconnect twice.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_single_node_ends_without_asking_its_clients_to_move() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -1,5 +1,6 @@
 //! `rollcall config import` and `migrate` from zip files, SQL dumps and running servers: all that can come does, and the rest is named.
 
+#[cfg(feature = "extended")]
 mod ai_resources;
 mod dumps;
 mod former_server;

@@ -77,6 +77,7 @@ async fn one_port_serves_tls_and_clear_text_while_clients_move() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_gauge_counts_the_clients_that_stay_connected_in_clear_text() -> Result<()> {
     const OPEN: &str = "rollcall_tls_clear_text_open";

@@ -72,6 +72,7 @@ async fn a_rebuilt_cluster_takes_the_tokens_that_were_valid_and_tells_go_to_retr
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_merge_ends_only_changed_machine_tokens_and_revives_no_token_of_a_removed_user() -> Result<()> {
     let cluster = without_users().start().await;

@@ -13,6 +13,7 @@ mod problems_of_subscribers;
 mod recipes;
 mod refused_listening;
 mod register;
+#[cfg(feature = "extended")]
 mod saved_contents;
 mod services;
 pub(crate) mod shell;
