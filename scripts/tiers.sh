@@ -79,19 +79,11 @@ workspace_tests() {
 
 tier_compile() { compile_tests python; }
 
-# One seed of each simulation, and none of the long cases. Outside cluster-tests these are skipped by name: a feature of a low
-# crate would compile all crates above it again for the next tier.
+# One seed of each simulation, and none of the long cases. Outside cluster-tests these are in modules named `slow`: a feature
+# of a low crate would compile all crates above it again for the next tier.
 tier_default() {
   export ROLLCALL_SEEDS=1 MIRROR_SEEDS=1 STORE_SEED=1 STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
-  workspace_tests python \
-    --skip invariants_hold_while_ --skip invariants_hold_when_ --skip invariants_hold_in_a_partition --skip partition_scripts:: \
-    --skip the_same_seed_gives_the_same_trace --skip every_planted_fault_is_caught --skip each_planted_fault_is_found \
-    --skip a_good_content_arrives_unaided --skip large_rows:: --skip unreached_leader::a_leader_that_ \
-    --skip fleet::a_member_that_dials --skip ageing::kf_103 --skip fuzzy::services_that_come_and_go \
-    --skip interleaving::a_tick_races --skip interleaving::changes_race_with_each_other \
-    --skip moving::nobody_is_asked --skip moving::clients_that_come_back --skip pushing::kf_054 --skip pushing::an_answer_to \
-    --skip udp::a_port_gets_no --skip udp::kf_060 --skip udp::subscriptions_are_bounded --skip udp::an_empty_service \
-    --skip hostile::calls_to_a_server_that_hangs --skip applications::two_applications --skip a_recorded_answer_is_as_recorded
+  workspace_tests python --skip slow::
 }
 
 tier_extended() {

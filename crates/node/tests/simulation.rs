@@ -283,175 +283,179 @@ fn invariants_hold_in_every_seed() {
 }
 
 #[test]
-fn invariants_hold_while_the_member_list_changes() {
-    let (n_seeds, total) = run_all(Plan::changing, CHANGING_FAILED_ONCE, DEFAULT_CHANGING);
-    if n_seeds > 20 {
-        let changes = [total.joined, total.left, total.unlisted];
-        assert!(
-            changes.iter().all(|n| *n > 0),
-            "a kind of change never happened: {total:?}"
-        );
-    }
-}
-
-#[test]
-fn invariants_hold_when_nodes_fail_while_the_member_list_changes() {
-    let (n_seeds, total) = run_all(Plan::disturbed, DISTURBED_FAILED_ONCE, DEFAULT_DISTURBED);
-    if n_seeds > 20 {
-        let kinds = [
-            total.joined,
-            total.left,
-            total.disturbed,
-            total.crashed,
-            total.paused,
-        ];
-        assert!(
-            kinds.iter().all(|n| *n > 0),
-            "a kind of fault never happened: {total:?}"
-        );
-    }
-}
-
-#[test]
-fn invariants_hold_while_the_network_falls_apart() {
-    let (n_seeds, total) = run_all(Plan::partitioned, PARTITIONED_FAILED_ONCE, DEFAULT_PARTITIONED);
-    if n_seeds > 20 {
-        let kinds = [total.partitions, total.flapping, total.one_way, total.healed];
-        assert!(
-            kinds.iter().all(|n| *n > 0),
-            "a kind of partition never happened: {total:?}"
-        );
-    }
-}
-
-#[test]
-fn invariants_hold_in_a_partition_that_outlasts_every_timer() {
-    let (_, total) = run_all(Plan::parted_for_long, LONG_FAILED_ONCE, DEFAULT_LONG);
-    assert!(total.partitions > 0, "{total:?}");
-}
-
-#[test]
-fn invariants_hold_while_nodes_cannot_be_dialled() {
-    let (_, total) = run_all(Plan::filtered, FILTERED_FAILED_ONCE, DEFAULT_FILTERED);
-    assert!(total.partitions > 0 && total.cut_off > 0, "{total:?}");
-}
-
-#[test]
-fn invariants_hold_when_all_nodes_lose_power() {
-    let (n_seeds, total) = run_all(Plan::dark, DARK_FAILED_ONCE, DEFAULT_DARK);
-    if n_seeds > 20 {
-        assert!(
-            total.blackouts > 0 && total.copies_used > 0,
-            "a kind of blackout never happened: {total:?}"
-        );
-    }
-}
-
-#[test]
-fn invariants_hold_when_all_nodes_restart_while_other_faults_go_on() {
-    let (n_seeds, total) = run_all(Plan::stormy, STORMY_FAILED_ONCE, DEFAULT_STORMY);
-    if n_seeds > 20 {
-        let kinds = [
-            total.old_answers,
-            total.one_way,
-            total.clock_steps,
-            total.starved,
-            total.served_alone,
-        ];
-        assert!(
-            kinds.iter().all(|n| *n > 0),
-            "a kind of fault never happened: {total:?}"
-        );
-    }
-}
-
-#[test]
 fn a_rolling_restart_takes_no_instance_down() {
     let (n_seeds, total) = run_all(Plan::rolling, &[], 4);
     assert_eq!(total.restarted, 3 * n_seeds as u64);
     assert!(total.events > 0);
 }
 
-#[test]
-fn the_same_seed_gives_the_same_trace() {
-    let run_traced = |seed| {
-        let plan = Plan {
-            hash_trace: true,
-            ..Plan::of(seed)
-        };
-        run_plan(plan).expect("the invariants hold")
-    };
-    let (a, b, other) = (run_traced(7), run_traced(7), run_traced(8));
-    assert_eq!(a, b);
-    assert_ne!(a.trace, other.trace);
-}
+mod slow {
+    use super::*;
 
-/// Each planted fault must break an invariant within some seeds; else the simulation would prove nothing.
-#[test]
-fn every_planted_fault_is_caught() {
-    let faults = [
-        Fault::LostRemoval,
-        Fault::StaleSnapshotRow,
-        Fault::NoGate,
-        Fault::ReusedEpoch,
-        Fault::NoRepair,
-        Fault::NoOrphanGrace,
-        Fault::OrphansForEver,
-        Fault::NoRelay,
-        Fault::LostPush,
-        Fault::NoExpiry,
-        Fault::NoTakeoverGrace,
-        Fault::NoLeaveGrace,
-        Fault::CopyLives,
-        Fault::OldCopy,
-        Fault::NoCopyOrder,
-        Fault::NoReturn,
-        Fault::CopyBesideLive,
-        Fault::OwnRowsOnly,
-        Fault::LateDeparture,
-        Fault::NoCopyAlone,
-        Fault::CopyExpiresAlone,
-        Fault::NoLateLoad,
-        Fault::MinorityExpires,
-        Fault::NoDeferral,
-        Fault::SwallowedHeartbeats,
-    ];
-    let mut missed = Vec::new();
-    let n_faults = if is_thorough() { faults.len() } else { 1 };
-    for fault in faults.into_iter().take(n_faults) {
-        let caught = (1..=20).find_map(|seed| {
-            let plan = match fault {
-                // Whoever has heard the beats objects to a wrong verdict within milliseconds.
-                Fault::NoTakeoverGrace => Plan {
-                    check_period: 5,
-                    ..Plan::changing(seed)
-                },
-                Fault::NoLeaveGrace => Plan::changing(seed),
-                Fault::CopyLives | Fault::OldCopy | Fault::NoCopyOrder | Fault::CopyBesideLive => {
-                    Plan::dark(seed)
-                }
-                Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
-                Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
-                Fault::NoDeferral => Plan::parted_for_long(seed),
-                // One client must send three heartbeats in a row to the smaller side, and do nothing else meanwhile.
-                Fault::SwallowedHeartbeats => Plan {
-                    n_beating: 64,
-                    ..Plan::parted_for_long(seed)
-                },
-                _ => Plan::of(seed),
-            };
-            let planted = Some(fault);
-            let broken = run(Plan { planted, ..plan }).err()?;
+    #[test]
+    fn invariants_hold_while_the_member_list_changes() {
+        let (n_seeds, total) = run_all(Plan::changing, CHANGING_FAILED_ONCE, DEFAULT_CHANGING);
+        if n_seeds > 20 {
+            let changes = [total.joined, total.left, total.unlisted];
             assert!(
-                run_plan(plan).is_some(),
-                "seed {seed} also fails without {fault:?}"
+                changes.iter().all(|n| *n > 0),
+                "a kind of change never happened: {total:?}"
             );
-            Some((seed, broken.invariant))
-        });
-        match caught {
-            Some((seed, invariant)) => println!("{fault:?}: caught by seed {seed}: {invariant}"),
-            None => missed.push(fault),
         }
     }
-    assert!(missed.is_empty(), "not caught: {missed:?}");
+
+    #[test]
+    fn invariants_hold_when_nodes_fail_while_the_member_list_changes() {
+        let (n_seeds, total) = run_all(Plan::disturbed, DISTURBED_FAILED_ONCE, DEFAULT_DISTURBED);
+        if n_seeds > 20 {
+            let kinds = [
+                total.joined,
+                total.left,
+                total.disturbed,
+                total.crashed,
+                total.paused,
+            ];
+            assert!(
+                kinds.iter().all(|n| *n > 0),
+                "a kind of fault never happened: {total:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn invariants_hold_while_the_network_falls_apart() {
+        let (n_seeds, total) = run_all(Plan::partitioned, PARTITIONED_FAILED_ONCE, DEFAULT_PARTITIONED);
+        if n_seeds > 20 {
+            let kinds = [total.partitions, total.flapping, total.one_way, total.healed];
+            assert!(
+                kinds.iter().all(|n| *n > 0),
+                "a kind of partition never happened: {total:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn invariants_hold_in_a_partition_that_outlasts_every_timer() {
+        let (_, total) = run_all(Plan::parted_for_long, LONG_FAILED_ONCE, DEFAULT_LONG);
+        assert!(total.partitions > 0, "{total:?}");
+    }
+
+    #[test]
+    fn invariants_hold_while_nodes_cannot_be_dialled() {
+        let (_, total) = run_all(Plan::filtered, FILTERED_FAILED_ONCE, DEFAULT_FILTERED);
+        assert!(total.partitions > 0 && total.cut_off > 0, "{total:?}");
+    }
+
+    #[test]
+    fn invariants_hold_when_all_nodes_lose_power() {
+        let (n_seeds, total) = run_all(Plan::dark, DARK_FAILED_ONCE, DEFAULT_DARK);
+        if n_seeds > 20 {
+            assert!(
+                total.blackouts > 0 && total.copies_used > 0,
+                "a kind of blackout never happened: {total:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn invariants_hold_when_all_nodes_restart_while_other_faults_go_on() {
+        let (n_seeds, total) = run_all(Plan::stormy, STORMY_FAILED_ONCE, DEFAULT_STORMY);
+        if n_seeds > 20 {
+            let kinds = [
+                total.old_answers,
+                total.one_way,
+                total.clock_steps,
+                total.starved,
+                total.served_alone,
+            ];
+            assert!(
+                kinds.iter().all(|n| *n > 0),
+                "a kind of fault never happened: {total:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_same_seed_gives_the_same_trace() {
+        let run_traced = |seed| {
+            let plan = Plan {
+                hash_trace: true,
+                ..Plan::of(seed)
+            };
+            run_plan(plan).expect("the invariants hold")
+        };
+        let (a, b, other) = (run_traced(7), run_traced(7), run_traced(8));
+        assert_eq!(a, b);
+        assert_ne!(a.trace, other.trace);
+    }
+
+    /// Each planted fault must break an invariant within some seeds; else the simulation would prove nothing.
+    #[test]
+    fn every_planted_fault_is_caught() {
+        let faults = [
+            Fault::LostRemoval,
+            Fault::StaleSnapshotRow,
+            Fault::NoGate,
+            Fault::ReusedEpoch,
+            Fault::NoRepair,
+            Fault::NoOrphanGrace,
+            Fault::OrphansForEver,
+            Fault::NoRelay,
+            Fault::LostPush,
+            Fault::NoExpiry,
+            Fault::NoTakeoverGrace,
+            Fault::NoLeaveGrace,
+            Fault::CopyLives,
+            Fault::OldCopy,
+            Fault::NoCopyOrder,
+            Fault::NoReturn,
+            Fault::CopyBesideLive,
+            Fault::OwnRowsOnly,
+            Fault::LateDeparture,
+            Fault::NoCopyAlone,
+            Fault::CopyExpiresAlone,
+            Fault::NoLateLoad,
+            Fault::MinorityExpires,
+            Fault::NoDeferral,
+            Fault::SwallowedHeartbeats,
+        ];
+        let mut missed = Vec::new();
+        let n_faults = if is_thorough() { faults.len() } else { 1 };
+        for fault in faults.into_iter().take(n_faults) {
+            let caught = (1..=20).find_map(|seed| {
+                let plan = match fault {
+                    // Whoever has heard the beats objects to a wrong verdict within milliseconds.
+                    Fault::NoTakeoverGrace => Plan {
+                        check_period: 5,
+                        ..Plan::changing(seed)
+                    },
+                    Fault::NoLeaveGrace => Plan::changing(seed),
+                    Fault::CopyLives | Fault::OldCopy | Fault::NoCopyOrder | Fault::CopyBesideLive => {
+                        Plan::dark(seed)
+                    }
+                    Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
+                    Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
+                    Fault::NoDeferral => Plan::parted_for_long(seed),
+                    // One client must send three heartbeats in a row to the smaller side, and do nothing else meanwhile.
+                    Fault::SwallowedHeartbeats => Plan {
+                        n_beating: 64,
+                        ..Plan::parted_for_long(seed)
+                    },
+                    _ => Plan::of(seed),
+                };
+                let planted = Some(fault);
+                let broken = run(Plan { planted, ..plan }).err()?;
+                assert!(
+                    run_plan(plan).is_some(),
+                    "seed {seed} also fails without {fault:?}"
+                );
+                Some((seed, broken.invariant))
+            });
+            match caught {
+                Some((seed, invariant)) => println!("{fault:?}: caught by seed {seed}: {invariant}"),
+                None => missed.push(fault),
+            }
+        }
+        assert!(missed.is_empty(), "not caught: {missed:?}");
+    }
 }

@@ -126,74 +126,78 @@ async fn the_quickstart_sees_its_instance_and_removes_it() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn two_applications_call_each_other_while_nodes_and_instances_restart_and_die() -> Result<()> {
-    let cluster = Cluster::start(3).await;
-    let client = patient(addresses(&cluster), Transport::Grpc).build()?;
-    let names = ["orders", "stock"];
-    let watches = [client.watch(names[0]).await?, client.watch(names[1]).await?];
-    let mut running = [Vec::new(), Vec::new()];
-    for kind in [0, 1, 0, 1] {
-        running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
-    }
-    callers_are_current(&cluster, "stock").await?;
-    let resolver = Resolver::new(client.clone());
-    let http = reqwest::Client::builder()
-        .dns_resolver(resolver)
-        .pool_max_idle_per_host(0)
-        .no_proxy()
-        .timeout(PATIENCE)
-        .build()?;
-    // Only a failed connection is tried again. A call that has failed twice within the applications has the status 502.
-    let get = async || http.get("http://orders/order").send().await?.text().await;
-    let n_calls = AtomicU64::new(0);
-    let calls = async {
-        loop {
-            let mut text = get().await;
-            if text.is_err() {
-                tokio::time::sleep(PAUSE).await;
-                text = get().await;
-            }
-            ensure!(
-                text.as_ref().is_ok_and(|text| text == "tea for 7"),
-                "a call has failed: {text:?}"
-            );
-            n_calls.fetch_add(1, SeqCst);
-            tokio::time::sleep(PAUSE / 4).await;
+mod slow {
+    use super::*;
+
+    #[tokio::test]
+    async fn two_applications_call_each_other_while_nodes_and_instances_restart_and_die() -> Result<()> {
+        let cluster = Cluster::start(3).await;
+        let client = patient(addresses(&cluster), Transport::Grpc).build()?;
+        let names = ["orders", "stock"];
+        let watches = [client.watch(names[0]).await?, client.watch(names[1]).await?];
+        let mut running = [Vec::new(), Vec::new()];
+        for kind in [0, 1, 0, 1] {
+            running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
         }
-    };
-    let never_empty = async |mut watch: ServiceWatch| {
-        while watch.next().await.is_some_and(|change| !change.list().is_empty()) {}
-        anyhow::bail!("a list was empty")
-    };
-    let more_calls = async || {
-        let target = n_calls.load(SeqCst) + 10;
-        until("ten more calls", || n_calls.load(SeqCst) >= target).await
-    };
-    let trouble = async {
-        for (node, signal) in [(0, Signal::KILL), (1, Signal::TERM), (2, Signal::KILL)] {
-            for kind in [0, 1] {
+        callers_are_current(&cluster, "stock").await?;
+        let resolver = Resolver::new(client.clone());
+        let http = reqwest::Client::builder()
+            .dns_resolver(resolver)
+            .pool_max_idle_per_host(0)
+            .no_proxy()
+            .timeout(PATIENCE)
+            .build()?;
+        // Only a failed connection is tried again. A call that has failed twice within the applications has the status 502.
+        let get = async || http.get("http://orders/order").send().await?.text().await;
+        let n_calls = AtomicU64::new(0);
+        let calls = async {
+            loop {
+                let mut text = get().await;
+                if text.is_err() {
+                    tokio::time::sleep(PAUSE).await;
+                    text = get().await;
+                }
+                ensure!(
+                    text.as_ref().is_ok_and(|text| text == "tea for 7"),
+                    "a call has failed: {text:?}"
+                );
+                n_calls.fetch_add(1, SeqCst);
+                tokio::time::sleep(PAUSE / 4).await;
+            }
+        };
+        let never_empty = async |mut watch: ServiceWatch| {
+            while watch.next().await.is_some_and(|change| !change.list().is_empty()) {}
+            anyhow::bail!("a list was empty")
+        };
+        let more_calls = async || {
+            let target = n_calls.load(SeqCst) + 10;
+            until("ten more calls", || n_calls.load(SeqCst) >= target).await
+        };
+        let trouble = async {
+            for (node, signal) in [(0, Signal::KILL), (1, Signal::TERM), (2, Signal::KILL)] {
+                for kind in [0, 1] {
+                    more_calls().await?;
+                    callers_are_current(&cluster, names[kind]).await?;
+                    running[kind].remove(0).stop(signal, &watches[kind]).await?;
+                    running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
+                }
+                if signal == Signal::TERM {
+                    cluster.node(node).terminate();
+                    cluster.node(node).wait_exit(PATIENCE).await;
+                } else {
+                    cluster.node(node).kill();
+                }
                 more_calls().await?;
-                callers_are_current(&cluster, names[kind]).await?;
-                running[kind].remove(0).stop(signal, &watches[kind]).await?;
-                running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
+                cluster.node(node).start();
+                cluster.ready().await;
             }
-            if signal == Signal::TERM {
-                cluster.node(node).terminate();
-                cluster.node(node).wait_exit(PATIENCE).await;
-            } else {
-                cluster.node(node).kill();
-            }
-            more_calls().await?;
-            cluster.node(node).start();
-            cluster.ready().await;
+            more_calls().await
+        };
+        tokio::select! {
+            result = Box::pin(trouble) => result,
+            result = Box::pin(calls) => result,
+            result = never_empty(watches[0].clone()) => result,
+            result = never_empty(watches[1].clone()) => result,
         }
-        more_calls().await
-    };
-    tokio::select! {
-        result = Box::pin(trouble) => result,
-        result = Box::pin(calls) => result,
-        result = never_empty(watches[0].clone()) => result,
-        result = never_empty(watches[1].clone()) => result,
     }
 }

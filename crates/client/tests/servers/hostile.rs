@@ -41,48 +41,6 @@ async fn listing(port: u64) -> Result<(Mock, Arc<AtomicU64>)> {
 }
 
 #[tokio::test]
-async fn calls_to_a_server_that_hangs_end_with_a_retryable_error_and_leave_nothing_behind() -> Result<()> {
-    in_both_transports(async |transport| {
-        for mock in [
-            Mock::start(|_| Some(Reply::Hang)).await?,
-            Mock::start(|_| None).await?,
-        ] {
-            let client = mock
-                .client(transport)
-                .request_timeout(SHORT / 2)
-                .call_timeout(SHORT)
-                .build()?;
-            let errors = tokio::join!(
-                client.register("a", at(1)),
-                client.watch("a"),
-                client.watch_config("a"),
-                client.publish_config("a", "b")
-            );
-            let errors = [errors.0.err(), errors.1.err(), errors.2.err(), errors.3.err()];
-            assert!(
-                errors
-                    .iter()
-                    .all(|error| error.as_ref().is_some_and(Error::is_retryable)),
-                "{errors:?}"
-            );
-            let flood = join_all((0..5000).map(|n| {
-                let client = &client;
-                async move { (client.instances(format!("s{n}")).await, client.status().counters) }
-            }));
-            for (result, counters) in flood.await {
-                assert!(
-                    result.is_err() && counters.pending_calls <= 4096 && counters.requests_in_flight <= 50,
-                    "{counters:?}"
-                );
-            }
-            until("no pending call", || client.status().counters.pending_calls == 0).await?;
-        }
-        Ok(())
-    })
-    .await
-}
-
-#[tokio::test]
 async fn an_endless_response_ends_at_the_limit() -> Result<()> {
     let endless = || futures_util::stream::repeat(Ok::<_, Infallible>(Bytes::from(vec![0x7f; 16 << 10])));
     let mock = Mock::start(move |seen| {
@@ -424,4 +382,53 @@ async fn a_registration_that_no_server_has_seen_is_not_confirmed_by_the_shutdown
         Ok(())
     })
     .await
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test]
+    async fn calls_to_a_server_that_hangs_end_with_a_retryable_error_and_leave_nothing_behind() -> Result<()>
+    {
+        in_both_transports(async |transport| {
+            for mock in [
+                Mock::start(|_| Some(Reply::Hang)).await?,
+                Mock::start(|_| None).await?,
+            ] {
+                let client = mock
+                    .client(transport)
+                    .request_timeout(SHORT / 2)
+                    .call_timeout(SHORT)
+                    .build()?;
+                let errors = tokio::join!(
+                    client.register("a", at(1)),
+                    client.watch("a"),
+                    client.watch_config("a"),
+                    client.publish_config("a", "b")
+                );
+                let errors = [errors.0.err(), errors.1.err(), errors.2.err(), errors.3.err()];
+                assert!(
+                    errors
+                        .iter()
+                        .all(|error| error.as_ref().is_some_and(Error::is_retryable)),
+                    "{errors:?}"
+                );
+                let flood = join_all((0..5000).map(|n| {
+                    let client = &client;
+                    async move { (client.instances(format!("s{n}")).await, client.status().counters) }
+                }));
+                for (result, counters) in flood.await {
+                    assert!(
+                        result.is_err()
+                            && counters.pending_calls <= 4096
+                            && counters.requests_in_flight <= 50,
+                        "{counters:?}"
+                    );
+                }
+                until("no pending call", || client.status().counters.pending_calls == 0).await?;
+            }
+            Ok(())
+        })
+        .await
+    }
 }

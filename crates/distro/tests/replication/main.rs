@@ -8,7 +8,7 @@
 mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
-mod large_rows;
+mod slow;
 #[cfg(feature = "next-format")]
 mod versions;
 

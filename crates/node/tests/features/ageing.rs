@@ -231,89 +231,6 @@ fn kf_096_services_that_emptied_leave_the_catalogue() {
     assert_eq!(alone.node.registry().catalog().len(), 0);
 }
 
-/// KF-103, as far as a node counts itself: after thousands of instances, services, overrides, clients and subscriptions
-/// that come and go, everything that it measures as a size is what it was at the start.
-#[test]
-fn kf_103_what_comes_and_goes_leaves_no_size_behind() {
-    let mut alone = Alone::new();
-    let sizes = |alone: &Alone| -> BTreeMap<&'static str, u64> {
-        let metrics = alone.node.metrics(clock(alone.now));
-        let gauge = |family: &Family| match family.samples.first()?.value {
-            Value::Gauge(value) => Some((family.name, value as u64)),
-            _ => None,
-        };
-        metrics.families().iter().filter_map(gauge).collect()
-    };
-    alone.pass(10 * SECOND);
-    let at_first = sizes(&alone);
-    let mut moved = BTreeSet::new();
-    for round in 0..200u16 {
-        let connection = alone.connect();
-        let names: Vec<ServiceKey> = (0..20)
-            .map(|n| service(&format!("s{}", round * 20 + n)))
-            .collect();
-        for (port, service) in (round * 20..).zip(&names) {
-            let (now, actions) = (clock(alone.now), &mut Actions::default());
-            let instance = at("10.1.0.1", port);
-            alone.register(service, instance.clone());
-            alone
-                .node
-                .run(now, actions, |turn| {
-                    alone
-                        .node
-                        .clients
-                        .register(connection, service, vec![at("10.1.0.2", port)], turn)
-                })
-                .unwrap();
-            alone
-                .node
-                .run(now, actions, |turn| {
-                    alone.node.pushes.subscribe(connection, service, None, turn)
-                })
-                .unwrap();
-            // Half of them leave with a word, which ends what operators set for them, half fall silent.
-            if port % 2 == 0 {
-                alone.write(HttpWrite::Update {
-                    service: service.clone(),
-                    target: target(&instance),
-                    edit: OverrideEdit::Replace(Override {
-                        weight: 2.0,
-                        enabled: true,
-                        metadata: instance.metadata.clone(),
-                    }),
-                });
-                alone.deregister(service, &instance);
-            }
-        }
-        alone.pass(STEP);
-        let seen = sizes(&alone);
-        moved.extend(
-            seen.iter()
-                .filter(|(name, value)| at_first[*name] != **value)
-                .map(|(name, _)| *name),
-        );
-        let now = clock(alone.now);
-        alone.node.run(now, &mut Actions::default(), |turn| {
-            alone.node.close_connection(connection, turn)
-        });
-    }
-    for name in [
-        "rollcall_instances",
-        "rollcall_services",
-        "rollcall_subscriptions",
-    ] {
-        assert!(moved.contains(name), "{name} was never anything else: {moved:?}");
-    }
-    alone.pass(300 * SECOND);
-    let at_last = sizes(&alone);
-    let left: Vec<_> = at_first
-        .iter()
-        .filter(|(name, value)| at_last[*name] > **value)
-        .map(|(name, value)| format!("{name} {value} {}", at_last[name]))
-        .collect();
-    assert!(left.is_empty(), "{left:?}");
-}
-
 // === Rows with several publishers ===
 
 /// One application may register the same instance with an old client that beats and a new one with a connection.
@@ -599,4 +516,91 @@ fn clients_that_are_all_silent_at_once_are_kept_once_as_long_and_dead_ones_are_n
         "a third is dead"
     );
     assert_eq!(connections_left(1_000, 500, 500, SECOND), 500, "closed is closed");
+}
+
+mod slow {
+    use super::*;
+
+    /// KF-103, as far as a node counts itself: after thousands of instances, services, overrides, clients and subscriptions
+    /// that come and go, everything that it measures as a size is what it was at the start.
+    #[test]
+    fn kf_103_what_comes_and_goes_leaves_no_size_behind() {
+        let mut alone = Alone::new();
+        let sizes = |alone: &Alone| -> BTreeMap<&'static str, u64> {
+            let metrics = alone.node.metrics(clock(alone.now));
+            let gauge = |family: &Family| match family.samples.first()?.value {
+                Value::Gauge(value) => Some((family.name, value as u64)),
+                _ => None,
+            };
+            metrics.families().iter().filter_map(gauge).collect()
+        };
+        alone.pass(10 * SECOND);
+        let at_first = sizes(&alone);
+        let mut moved = BTreeSet::new();
+        for round in 0..200u16 {
+            let connection = alone.connect();
+            let names: Vec<ServiceKey> = (0..20)
+                .map(|n| service(&format!("s{}", round * 20 + n)))
+                .collect();
+            for (port, service) in (round * 20..).zip(&names) {
+                let (now, actions) = (clock(alone.now), &mut Actions::default());
+                let instance = at("10.1.0.1", port);
+                alone.register(service, instance.clone());
+                alone
+                    .node
+                    .run(now, actions, |turn| {
+                        alone
+                            .node
+                            .clients
+                            .register(connection, service, vec![at("10.1.0.2", port)], turn)
+                    })
+                    .unwrap();
+                alone
+                    .node
+                    .run(now, actions, |turn| {
+                        alone.node.pushes.subscribe(connection, service, None, turn)
+                    })
+                    .unwrap();
+                // Half of them leave with a word, which ends what operators set for them, half fall silent.
+                if port % 2 == 0 {
+                    alone.write(HttpWrite::Update {
+                        service: service.clone(),
+                        target: target(&instance),
+                        edit: OverrideEdit::Replace(Override {
+                            weight: 2.0,
+                            enabled: true,
+                            metadata: instance.metadata.clone(),
+                        }),
+                    });
+                    alone.deregister(service, &instance);
+                }
+            }
+            alone.pass(STEP);
+            let seen = sizes(&alone);
+            moved.extend(
+                seen.iter()
+                    .filter(|(name, value)| at_first[*name] != **value)
+                    .map(|(name, _)| *name),
+            );
+            let now = clock(alone.now);
+            alone.node.run(now, &mut Actions::default(), |turn| {
+                alone.node.close_connection(connection, turn)
+            });
+        }
+        for name in [
+            "rollcall_instances",
+            "rollcall_services",
+            "rollcall_subscriptions",
+        ] {
+            assert!(moved.contains(name), "{name} was never anything else: {moved:?}");
+        }
+        alone.pass(300 * SECOND);
+        let at_last = sizes(&alone);
+        let left: Vec<_> = at_first
+            .iter()
+            .filter(|(name, value)| at_last[*name] > **value)
+            .map(|(name, value)| format!("{name} {value} {}", at_last[name]))
+            .collect();
+        assert!(left.is_empty(), "{left:?}");
+    }
 }

@@ -215,69 +215,6 @@ fn rows_of_a_new_process_do_not_become_orphans_with_those_of_the_former() {
     assert_eq!(n_rows(&fixture.node), 1);
 }
 
-/// A node that is listed again drops what it has of others, which takes a while: a member that dials meanwhile does not go
-/// on from there, but tells everything.
-#[test]
-fn a_member_that_dials_while_its_rows_are_dropped_tells_them_anew() {
-    const N: u64 = 20_000;
-    let mut fixture = member_of(&["10.0.0.1:8848", OTHER]);
-    let other = other_process(1, 0);
-    fixture.other_dials(&other);
-    for n in 0..N {
-        fixture.holds(n, false);
-    }
-    fixture.tick();
-    let (node, now) = (&fixture.node, clock(fixture.now));
-    let accept = || {
-        node.run(now, &mut Actions::default(), |turn| {
-            node.peers.accept_link(&other.peers.hello(), turn)
-        })
-    };
-    let (link, ..) = accept().unwrap();
-    for frame in [Frame::SnapshotBegin { seq: 0 }, Frame::SnapshotEnd] {
-        node.run(now, &mut Actions::default(), |turn| {
-            node.peers.on_frame(link, frame, turn)
-        })
-        .unwrap();
-    }
-    assert!(matches!(accept().unwrap().2.resume, Resume::At { .. }));
-    let refusal = LinkRefusal::NotAMember {
-        member: "10.0.0.1:8848".into(),
-    };
-    node.run(now, &mut Actions::default(), |turn| {
-        node.peers.link_refused(MemberId::of(OTHER), &refusal, turn)
-    });
-    assert!(node.is_unlisted());
-    let answer = ProbeResult::Answer(Box::new(other.peers.own_probe(now)));
-    let (link, welcome) = std::thread::scope(|scope| {
-        let dialing = scope.spawn(|| {
-            while node.is_unlisted() {
-                std::thread::yield_now();
-            }
-            let (link, _, welcome) = accept().unwrap();
-            (link, welcome)
-        });
-        node.run(now, &mut Actions::default(), |turn| {
-            node.peers.probe_done(MemberId::of(OTHER), answer, turn)
-        });
-        dialing.join().unwrap()
-    });
-    assert_eq!(n_rows(node), 0);
-    let nothing = Frame::Beats {
-        owner: None,
-        rows: Vec::new(),
-    };
-    let is_in_use = node
-        .run(now, &mut Actions::default(), |turn| {
-            node.peers.on_frame(link, nothing, turn)
-        })
-        .is_ok();
-    assert!(
-        !is_in_use || matches!(welcome.resume, Resume::Fresh),
-        "{welcome:?}"
-    );
-}
-
 #[test]
 fn thousands_of_silent_connections_are_closed_some_at_a_time() {
     const N: usize = 2_000;
@@ -530,4 +467,71 @@ fn kf_100_a_service_with_thousands_of_subscribers_is_pushed_some_at_a_time() {
             .chain(over_udp.values())
             .all(|seen| seen.0 == last)
     );
+}
+
+mod slow {
+    use super::*;
+
+    /// A node that is listed again drops what it has of others, which takes a while: a member that dials meanwhile does not go
+    /// on from there, but tells everything.
+    #[test]
+    fn a_member_that_dials_while_its_rows_are_dropped_tells_them_anew() {
+        const N: u64 = 20_000;
+        let mut fixture = member_of(&["10.0.0.1:8848", OTHER]);
+        let other = other_process(1, 0);
+        fixture.other_dials(&other);
+        for n in 0..N {
+            fixture.holds(n, false);
+        }
+        fixture.tick();
+        let (node, now) = (&fixture.node, clock(fixture.now));
+        let accept = || {
+            node.run(now, &mut Actions::default(), |turn| {
+                node.peers.accept_link(&other.peers.hello(), turn)
+            })
+        };
+        let (link, ..) = accept().unwrap();
+        for frame in [Frame::SnapshotBegin { seq: 0 }, Frame::SnapshotEnd] {
+            node.run(now, &mut Actions::default(), |turn| {
+                node.peers.on_frame(link, frame, turn)
+            })
+            .unwrap();
+        }
+        assert!(matches!(accept().unwrap().2.resume, Resume::At { .. }));
+        let refusal = LinkRefusal::NotAMember {
+            member: "10.0.0.1:8848".into(),
+        };
+        node.run(now, &mut Actions::default(), |turn| {
+            node.peers.link_refused(MemberId::of(OTHER), &refusal, turn)
+        });
+        assert!(node.is_unlisted());
+        let answer = ProbeResult::Answer(Box::new(other.peers.own_probe(now)));
+        let (link, welcome) = std::thread::scope(|scope| {
+            let dialing = scope.spawn(|| {
+                while node.is_unlisted() {
+                    std::thread::yield_now();
+                }
+                let (link, _, welcome) = accept().unwrap();
+                (link, welcome)
+            });
+            node.run(now, &mut Actions::default(), |turn| {
+                node.peers.probe_done(MemberId::of(OTHER), answer, turn)
+            });
+            dialing.join().unwrap()
+        });
+        assert_eq!(n_rows(node), 0);
+        let nothing = Frame::Beats {
+            owner: None,
+            rows: Vec::new(),
+        };
+        let is_in_use = node
+            .run(now, &mut Actions::default(), |turn| {
+                node.peers.on_frame(link, nothing, turn)
+            })
+            .is_ok();
+        assert!(
+            !is_in_use || matches!(welcome.resume, Resume::Fresh),
+            "{welcome:?}"
+        );
+    }
 }

@@ -124,25 +124,6 @@ fn a_watch_without_a_match_is_told_that_this_was_all_if_it_is_new() {
 }
 
 #[test]
-fn services_that_come_and_go_are_told_one_by_one() {
-    let mut watched = Watched::new();
-    watched.watch(ALL, &[], true).unwrap();
-    watched.run_acking(100);
-    watched.publish("s1", true);
-    watched.publish("s2", true);
-    assert_eq!(
-        watched.run_acking(2_000),
-        [changed("s1", true), changed("s2", true)]
-    );
-    watched.publish("s1", false);
-    assert_eq!(watched.run_acking(2_000), [changed("s1", false)]);
-    // That it leaves the lists of services, later, is no news.
-    assert!(watched.run_acking(100_000).is_empty());
-    watched.publish("s1", true);
-    assert_eq!(watched.run_acking(2_000), [changed("s1", true)]);
-}
-
-#[test]
 fn what_a_client_holds_is_compared_both_ways() {
     let mut watched = Watched::new();
     watched.publish("s1", true);
@@ -253,4 +234,27 @@ fn patterns_and_their_matches_are_bounded() {
         })
         .sum();
     assert_eq!(n_told, 500);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn services_that_come_and_go_are_told_one_by_one() {
+        let mut watched = Watched::new();
+        watched.watch(ALL, &[], true).unwrap();
+        watched.run_acking(100);
+        watched.publish("s1", true);
+        watched.publish("s2", true);
+        assert_eq!(
+            watched.run_acking(2_000),
+            [changed("s1", true), changed("s2", true)]
+        );
+        watched.publish("s1", false);
+        assert_eq!(watched.run_acking(2_000), [changed("s1", false)]);
+        // That it leaves the lists of services, later, is no news.
+        assert!(watched.run_acking(100_000).is_empty());
+        watched.publish("s1", true);
+        assert_eq!(watched.run_acking(2_000), [changed("s1", true)]);
+    }
 }

@@ -309,30 +309,6 @@ fn changes_race_with_a_new_subscriber() {
 }
 
 #[test]
-fn changes_race_with_each_other() {
-    try_all(
-        (&[Register(1), Subscribe], &[]),
-        &[
-            Register(2),
-            Deregister(1),
-            Close(1),
-            SetWeight(2),
-            RegisterOverHttp,
-        ],
-        CHANGES,
-    );
-}
-
-#[test]
-fn a_tick_races_with_changes_and_digests() {
-    try_all(
-        (&[Register(1), Subscribe], &[SetWeight(2), Close(1)]),
-        &[Tick],
-        &[&[Replicate, SetWeight(3), Register(2), Query]],
-    );
-}
-
-#[test]
 fn no_write_is_admitted_during_the_first_tick_after_a_stall() {
     for lock in 0..30 {
         let mut trio = Trio::new([rollcall_distro::codec::FORMAT; 3]);
@@ -347,5 +323,33 @@ fn no_write_is_admitted_during_the_first_tick_after_a_stall() {
             );
             assert!(admitted.is_err(), "at lock {lock}");
         }));
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn changes_race_with_each_other() {
+        try_all(
+            (&[Register(1), Subscribe], &[]),
+            &[
+                Register(2),
+                Deregister(1),
+                Close(1),
+                SetWeight(2),
+                RegisterOverHttp,
+            ],
+            CHANGES,
+        );
+    }
+
+    #[test]
+    fn a_tick_races_with_changes_and_digests() {
+        try_all(
+            (&[Register(1), Subscribe], &[SetWeight(2), Close(1)]),
+            &[Tick],
+            &[&[Replicate, SetWeight(3), Register(2), Query]],
+        );
     }
 }

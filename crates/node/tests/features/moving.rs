@@ -495,33 +495,6 @@ fn a_small_cluster_does_not_fidget() {
     assert_eq!(fleet.asked, []);
 }
 
-/// Connections are evened out only among members that are all there, and have been for two minutes.
-#[test]
-fn nobody_is_asked_while_a_member_is_away_or_starts() {
-    let mut fleet = after_a_return(|_| {});
-    fleet.run(3 * MINUTE + 30_000);
-    let n_asked = fleet.asked.len();
-    assert!(n_asked > 0);
-    fleet.kill(2);
-    let gone = (0..fleet.clients.len()).filter(|n| fleet.clients[*n].connection.is_none());
-    for n in gone.collect::<Vec<_>>() {
-        fleet.clients[n].goes = Some((n % 2, fleet.now + 1_000));
-    }
-    // Whoever was asked just now goes there in vain, as a client would, and returns.
-    for client in fleet.clients.iter_mut() {
-        if client.goes.is_some_and(|(to, _)| to == 2) {
-            client.goes = None;
-        }
-    }
-    fleet.run(10 * MINUTE);
-    assert_eq!(fleet.asked.len(), n_asked);
-    fleet.start(2);
-    fleet.run_until(10_000, |fleet| fleet.node(2).is_ready());
-    fleet.run(2 * MINUTE + 50_000);
-    assert_eq!(fleet.asked.len(), n_asked);
-    fleet.run_until(8 * MINUTE, even(100));
-}
-
 fn in_minority(fleet: &Fleet) -> Vec<bool> {
     fleet
         .nodes
@@ -617,31 +590,6 @@ fn a_member_in_a_minority_sheds_its_clients_and_serves_who_stays() {
     );
 }
 
-/// Clients that cannot reach the others either come back, and are let alone for a minute, and longer each time.
-#[test]
-fn clients_that_come_back_to_a_minority_are_let_alone_for_a_while() {
-    let mut fleet = Fleet::new(3, |_| {});
-    fleet.add_clients(2, 30);
-    fleet.run(MINUTE);
-    fleet.cut.insert(2);
-    fleet.clients_are_cut = true;
-    fleet.run(20 * MINUTE);
-    assert_eq!(fleet.counts(), [0, 0, 30]);
-    for client in &fleet.clients {
-        let rests: Vec<u64> = client.asked.windows(2).map(|pair| pair[1] - pair[0]).collect();
-        assert!((3..=7).contains(&client.asked.len()), "{:?}", client.asked);
-        assert!(rests.iter().all(|rest| *rest >= MINUTE), "{rests:?}");
-        assert!(rests.last() > rests.first(), "{rests:?}");
-    }
-    let listed = fleet
-        .node(2)
-        .lists
-        .query(&service(0), clock(fleet.now))
-        .view
-        .len();
-    assert_eq!(listed, 3);
-}
-
 #[test]
 fn a_member_whose_others_are_dead_keeps_its_clients() {
     let mut fleet = Fleet::new(3, |_| {});
@@ -723,5 +671,61 @@ fn members_keep_their_clients_unless_most_stores_are_current() {
         }
         fleet.run(30_000);
         assert_eq!(fleet.asked, [], "{behind:?} {dead:?}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    /// Connections are evened out only among members that are all there, and have been for two minutes.
+    #[test]
+    fn nobody_is_asked_while_a_member_is_away_or_starts() {
+        let mut fleet = after_a_return(|_| {});
+        fleet.run(3 * MINUTE + 30_000);
+        let n_asked = fleet.asked.len();
+        assert!(n_asked > 0);
+        fleet.kill(2);
+        let gone = (0..fleet.clients.len()).filter(|n| fleet.clients[*n].connection.is_none());
+        for n in gone.collect::<Vec<_>>() {
+            fleet.clients[n].goes = Some((n % 2, fleet.now + 1_000));
+        }
+        // Whoever was asked just now goes there in vain, as a client would, and returns.
+        for client in fleet.clients.iter_mut() {
+            if client.goes.is_some_and(|(to, _)| to == 2) {
+                client.goes = None;
+            }
+        }
+        fleet.run(10 * MINUTE);
+        assert_eq!(fleet.asked.len(), n_asked);
+        fleet.start(2);
+        fleet.run_until(10_000, |fleet| fleet.node(2).is_ready());
+        fleet.run(2 * MINUTE + 50_000);
+        assert_eq!(fleet.asked.len(), n_asked);
+        fleet.run_until(8 * MINUTE, even(100));
+    }
+
+    /// Clients that cannot reach the others either come back, and are let alone for a minute, and longer each time.
+    #[test]
+    fn clients_that_come_back_to_a_minority_are_let_alone_for_a_while() {
+        let mut fleet = Fleet::new(3, |_| {});
+        fleet.add_clients(2, 30);
+        fleet.run(MINUTE);
+        fleet.cut.insert(2);
+        fleet.clients_are_cut = true;
+        fleet.run(20 * MINUTE);
+        assert_eq!(fleet.counts(), [0, 0, 30]);
+        for client in &fleet.clients {
+            let rests: Vec<u64> = client.asked.windows(2).map(|pair| pair[1] - pair[0]).collect();
+            assert!((3..=7).contains(&client.asked.len()), "{:?}", client.asked);
+            assert!(rests.iter().all(|rest| *rest >= MINUTE), "{rests:?}");
+            assert!(rests.last() > rests.first(), "{rests:?}");
+        }
+        let listed = fleet
+            .node(2)
+            .lists
+            .query(&service(0), clock(fleet.now))
+            .view
+            .len();
+        assert_eq!(listed, 3);
     }
 }

@@ -215,42 +215,6 @@ fn one_push_is_outstanding_and_the_newest_list_follows_its_acknowledgement() {
 }
 
 #[test]
-fn kf_054_who_never_acknowledges_is_tried_ever_more_rarely() {
-    let mut alone = Alone::new();
-    let (provider, silent, good) = (alone.connect_sdk(), alone.connect_sdk(), alone.connect_sdk());
-    alone.subscribe(silent, "");
-    alone.subscribe(good, "");
-    alone.now += HOLD;
-    let mut to_silent = Vec::new();
-    for port in 1..=1_200u16 {
-        alone.publish(provider, &service(), &[port]);
-        for connection in [provider, silent, good] {
-            alone.node.clients.touch(connection, clock(alone.now)).unwrap();
-        }
-        let mut reached = false;
-        for push in alone.pushes(100) {
-            if push.connection == good {
-                reached = ports(&push) == [port];
-                alone.ack(&push, true);
-            } else {
-                to_silent.push(alone.now);
-            }
-        }
-        assert!(reached || port == 1, "the other subscriber gets every change");
-    }
-    // 120 s: first try, then after 5 s + 1, 2, 4, 8, 16, 30 s ...
-    assert!((4..=8).contains(&to_silent.len()), "{to_silent:?}");
-    assert!(
-        alone
-            .node
-            .metrics(clock(alone.now))
-            .get("rollcall_pushes_unacked")
-            .unwrap()
-            <= 60
-    );
-}
-
-#[test]
 fn kf_056_an_unsubscribe_ends_only_the_subscription_with_its_clusters_text() {
     let mut alone = Alone::new();
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
@@ -309,30 +273,6 @@ fn a_silent_connection_is_asked_twice_and_dropped_within_fifteen_seconds() {
     assert_eq!(alone.node.registry().n_rows(), 0);
     assert!(alone.node.clients.touch(silent, clock(alone.now)).is_err());
     assert!(alone.node.clients.touch(lively, clock(alone.now)).is_ok());
-}
-
-#[test]
-fn an_answer_to_the_question_keeps_a_connection() {
-    let mut alone = Alone::new();
-    let idle = alone.connect_sdk();
-    for _ in 0..60 {
-        for action in alone.run(1_000) {
-            match action {
-                Action::Detect {
-                    connection,
-                    request_id,
-                } => {
-                    let actions = &mut Actions::default();
-                    alone.node.run(clock(alone.now), actions, |turn| {
-                        alone.node.answered(connection, request_id, true, turn)
-                    });
-                }
-                Action::Close { .. } => panic!("closed although it answers"),
-                _ => {}
-            }
-        }
-    }
-    assert!(alone.node.clients.touch(idle, clock(alone.now)).is_ok());
 }
 
 #[test]
@@ -463,5 +403,69 @@ fn kf_044_clusters_in_two_orders_are_pushed_with_a_text_that_was_sent() {
         };
         assert_eq!(selected("A,B").len(), 1);
         assert_eq!(selected("A,B"), selected("B,A"));
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn kf_054_who_never_acknowledges_is_tried_ever_more_rarely() {
+        let mut alone = Alone::new();
+        let (provider, silent, good) = (alone.connect_sdk(), alone.connect_sdk(), alone.connect_sdk());
+        alone.subscribe(silent, "");
+        alone.subscribe(good, "");
+        alone.now += HOLD;
+        let mut to_silent = Vec::new();
+        for port in 1..=1_200u16 {
+            alone.publish(provider, &service(), &[port]);
+            for connection in [provider, silent, good] {
+                alone.node.clients.touch(connection, clock(alone.now)).unwrap();
+            }
+            let mut reached = false;
+            for push in alone.pushes(100) {
+                if push.connection == good {
+                    reached = ports(&push) == [port];
+                    alone.ack(&push, true);
+                } else {
+                    to_silent.push(alone.now);
+                }
+            }
+            assert!(reached || port == 1, "the other subscriber gets every change");
+        }
+        // 120 s: first try, then after 5 s + 1, 2, 4, 8, 16, 30 s ...
+        assert!((4..=8).contains(&to_silent.len()), "{to_silent:?}");
+        assert!(
+            alone
+                .node
+                .metrics(clock(alone.now))
+                .get("rollcall_pushes_unacked")
+                .unwrap()
+                <= 60
+        );
+    }
+
+    #[test]
+    fn an_answer_to_the_question_keeps_a_connection() {
+        let mut alone = Alone::new();
+        let idle = alone.connect_sdk();
+        for _ in 0..60 {
+            for action in alone.run(1_000) {
+                match action {
+                    Action::Detect {
+                        connection,
+                        request_id,
+                    } => {
+                        let actions = &mut Actions::default();
+                        alone.node.run(clock(alone.now), actions, |turn| {
+                            alone.node.answered(connection, request_id, true, turn)
+                        });
+                    }
+                    Action::Close { .. } => panic!("closed although it answers"),
+                    _ => {}
+                }
+            }
+        }
+        assert!(alone.node.clients.touch(idle, clock(alone.now)).is_ok());
     }
 }

@@ -281,46 +281,6 @@ fn a_subscriber_that_does_not_poll_ends_after_half_a_minute() {
     assert_eq!((again.len(), again[0].1.target.port), (1, 7));
 }
 
-/// Clients poll a list every ten seconds, and an empty one every minute.
-#[test]
-fn an_empty_service_keeps_its_subscription_for_longer_than_a_minute() {
-    let mut polled = Polled::new();
-    polled.settled(7);
-    polled.run(70_000);
-    polled.publish(&[1]);
-    assert_eq!(polled.run(100).len(), 1);
-}
-
-/// A client has ended, and another one has taken its port. The new client polls only its own services.
-#[test]
-fn a_port_gets_no_pushes_for_its_former_owner() {
-    let mut polled = Polled::new();
-    polled.publish(&[1]);
-    for (agent, silence) in [
-        ("Nacos-Go-Client:v1.1.4", 0),
-        ("Nacos-Java-Client:v1.4.7", 30_000),
-    ] {
-        polled.poll_as("Nacos-Java-Client:v1.4.7", 7, "s", "");
-        let first = polled.run(HOLD);
-        assert_eq!(first.len(), 1, "{agent}");
-        polled.ack(&first[0].1);
-        polled.poll_as(agent, 7, "own", "");
-        for _ in 0..silence / 10_000 {
-            for (_, push) in polled.run(10_000) {
-                polled.ack(&push);
-            }
-            polled.poll_as(agent, 7, "own", "");
-        }
-        polled.publish(&[1, 2]);
-        let pushes = polled.run(1_000);
-        let of_former: Vec<_> = pushes.iter().filter(|p| p.1.service == service("s")).collect();
-        assert!(of_former.is_empty(), "{agent}: {of_former:?}");
-        assert_eq!(polled.alone.metric("rollcall_udp_subscriptions"), 1, "{agent}");
-        polled.publish(&[1]);
-        polled.run(90_000); // Let all subscriptions end.
-    }
-}
-
 #[test]
 fn an_address_gets_a_limited_number_of_datagrams_a_second_and_then_the_rest() {
     let mut polled = Polled::with(|config| config.limits = vec![(Limit::UdpDatagrams, 3)]);
@@ -361,21 +321,6 @@ fn what_cannot_be_sent_is_tried_again_with_the_list_of_then() {
 }
 
 #[test]
-fn subscriptions_are_bounded_and_places_become_free() {
-    let mut polled = Polled::with_limit(2);
-    polled.poll(7, "s", "");
-    polled.poll(8, "s", "");
-    polled.poll(9, "s", "");
-    polled.poll(7, "other", "");
-    assert_eq!(polled.alone.metric("rollcall_udp_subscriptions_refused"), 2);
-    assert_eq!(polled.run(100).len(), 2);
-    polled.run(76_000);
-    polled.poll(9, "s", "");
-    assert_eq!(polled.run(100).len(), 1);
-    assert_eq!(polled.alone.metric("rollcall_udp_subscribers"), 1);
-}
-
-#[test]
 fn the_subscribers_of_a_service_are_listed() {
     let polled = Polled::new();
     polled.poll(8, "s", "c1");
@@ -384,48 +329,107 @@ fn the_subscribers_of_a_service_are_listed() {
     assert_eq!(listed, [(target(7), "".into()), (target(8), "c1".into())]);
 }
 
-/// KF-060: of fifty subscribers nobody hears and one that answers, the one has every change within two seconds, while
-/// what is held and sent for the others stays bounded.
-#[test]
-fn kf_060_subscribers_that_cannot_be_reached_cost_the_others_nothing() {
-    const UNREACHABLE: u16 = 50;
-    let mut polled = Polled::new();
-    let polls = |polled: &Polled| {
-        for port in 1..=UNREACHABLE {
-            polled.poll(port, "s", "");
-        }
-        polled.poll(99, "s", "");
-    };
-    let mut n_lost = 0;
-    for change in 1..=120u16 {
-        if change % 10 == 1 {
-            polls(&polled);
-        }
-        polled.publish(&[change]);
-        let mut reached = None;
-        for (at, push) in polled.run(1_000) {
-            if push.target.port != 99 {
-                n_lost += 1;
-                continue;
+mod slow {
+    use super::*;
+
+    /// Clients poll a list every ten seconds, and an empty one every minute.
+    #[test]
+    fn an_empty_service_keeps_its_subscription_for_longer_than_a_minute() {
+        let mut polled = Polled::new();
+        polled.settled(7);
+        polled.run(70_000);
+        polled.publish(&[1]);
+        assert_eq!(polled.run(100).len(), 1);
+    }
+
+    /// A client has ended, and another one has taken its port. The new client polls only its own services.
+    #[test]
+    fn a_port_gets_no_pushes_for_its_former_owner() {
+        let mut polled = Polled::new();
+        polled.publish(&[1]);
+        for (agent, silence) in [
+            ("Nacos-Go-Client:v1.1.4", 0),
+            ("Nacos-Java-Client:v1.4.7", 30_000),
+        ] {
+            polled.poll_as("Nacos-Java-Client:v1.4.7", 7, "s", "");
+            let first = polled.run(HOLD);
+            assert_eq!(first.len(), 1, "{agent}");
+            polled.ack(&first[0].1);
+            polled.poll_as(agent, 7, "own", "");
+            for _ in 0..silence / 10_000 {
+                for (_, push) in polled.run(10_000) {
+                    polled.ack(&push);
+                }
+                polled.poll_as(agent, 7, "own", "");
             }
-            polled.ack(&push);
-            if ports(&push) == [change] {
-                reached = Some(at);
-            }
+            polled.publish(&[1, 2]);
+            let pushes = polled.run(1_000);
+            let of_former: Vec<_> = pushes.iter().filter(|p| p.1.service == service("s")).collect();
+            assert!(of_former.is_empty(), "{agent}: {of_former:?}");
+            assert_eq!(polled.alone.metric("rollcall_udp_subscriptions"), 1, "{agent}");
+            polled.publish(&[1]);
+            polled.run(90_000); // Let all subscriptions end.
         }
-        assert!(reached.is_some(), "change {change} has not come within a second");
+    }
+
+    #[test]
+    fn subscriptions_are_bounded_and_places_become_free() {
+        let mut polled = Polled::with_limit(2);
+        polled.poll(7, "s", "");
+        polled.poll(8, "s", "");
+        polled.poll(9, "s", "");
+        polled.poll(7, "other", "");
+        assert_eq!(polled.alone.metric("rollcall_udp_subscriptions_refused"), 2);
+        assert_eq!(polled.run(100).len(), 2);
+        polled.run(76_000);
+        polled.poll(9, "s", "");
+        assert_eq!(polled.run(100).len(), 1);
+        assert_eq!(polled.alone.metric("rollcall_udp_subscribers"), 1);
+    }
+
+    /// KF-060: of fifty subscribers nobody hears and one that answers, the one has every change within two seconds, while
+    /// what is held and sent for the others stays bounded.
+    #[test]
+    fn kf_060_subscribers_that_cannot_be_reached_cost_the_others_nothing() {
+        const UNREACHABLE: u16 = 50;
+        let mut polled = Polled::new();
+        let polls = |polled: &Polled| {
+            for port in 1..=UNREACHABLE {
+                polled.poll(port, "s", "");
+            }
+            polled.poll(99, "s", "");
+        };
+        let mut n_lost = 0;
+        for change in 1..=120u16 {
+            if change % 10 == 1 {
+                polls(&polled);
+            }
+            polled.publish(&[change]);
+            let mut reached = None;
+            for (at, push) in polled.run(1_000) {
+                if push.target.port != 99 {
+                    n_lost += 1;
+                    continue;
+                }
+                polled.ack(&push);
+                if ports(&push) == [change] {
+                    reached = Some(at);
+                }
+            }
+            assert!(reached.is_some(), "change {change} has not come within a second");
+            assert!(
+                polled.alone.metric("rollcall_udp_subscriptions") <= u64::from(UNREACHABLE) + 1,
+                "no more than there are"
+            );
+            assert!(
+                polled.alone.metric("rollcall_pushes_waiting") <= 1,
+                "one service is due"
+            );
+        }
+        // One for each change and one repetition of what nothing newer has replaced.
         assert!(
-            polled.alone.metric("rollcall_udp_subscriptions") <= u64::from(UNREACHABLE) + 1,
-            "no more than there are"
-        );
-        assert!(
-            polled.alone.metric("rollcall_pushes_waiting") <= 1,
-            "one service is due"
+            n_lost <= 2 * u64::from(UNREACHABLE) * 120,
+            "{n_lost} were sent in vain"
         );
     }
-    // One for each change and one repetition of what nothing newer has replaced.
-    assert!(
-        n_lost <= 2 * u64::from(UNREACHABLE) * 120,
-        "{n_lost} were sent in vain"
-    );
 }

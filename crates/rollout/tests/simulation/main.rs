@@ -81,22 +81,6 @@ fn no_fault_spreads_a_bad_content_or_withdraws_a_good_one() {
     }
 }
 
-#[test]
-fn each_planted_fault_is_found() {
-    for (planted, broken) in [
-        (Planted::SilentMembersAreIgnored, world::BLIND),
-        (Planted::LostNodeLooksLikeCrash, world::GOOD_WITHDRAWN),
-        (Planted::StoreTakesOldRevisions, world::TWO_CONTENTS),
-        (Planted::EndsLeaveNoTrace, world::SPREAD),
-        (Planted::NodesServeByAddress, world::SPREAD),
-        (Planted::ApplicationsLookAlike, world::SPREAD),
-    ] {
-        let found = (0..600).find(|seed| run(*seed, Some(planted)) == Err(broken));
-        println!("{planted:?}: {found:?}");
-        assert!(found.is_some(), "{planted:?} was not found");
-    }
-}
-
 /// Random runs seldom have a short failure at such a moment.
 #[test]
 fn a_failure_without_a_leader_or_a_journal_is_missed_only_with_a_planted_fault() {
@@ -116,34 +100,54 @@ fn a_failure_without_a_leader_or_a_journal_is_missed_only_with_a_planted_fault()
     }
 }
 
-/// Half of the processes are deployed, and half crash. A loss of the one that has the first step must stop the rollout.
-#[test]
-fn a_good_content_arrives_unaided_while_two_percent_of_a_thousand_listeners_are_replaced_in_each_wait() {
-    for seed in 2..(n_seeds() / 500).max(5) {
-        let layout = [Layout::OwnAddresses, Layout::Containers, Layout::Proxy][seed as usize % 3];
-        let app = App {
-            polls: seed % 6 == 3,
-            ..App::web(1000, Harm::None)
-        };
-        let mut world = World::new(seed, layout, &[app], json!({}));
-        world.is_alarm_excusable = true;
-        world.start().unwrap();
-        let mut is_first_lost = false;
-        while world.rollout.state == State::Running && !is_first_lost {
-            let index = world.random.usize(..1000);
-            if world.now.is_multiple_of(WAIT / 20) && world.processes[index].phase == Phase::Up {
-                is_first_lost = world.rollout.step() == 1 && world.processes[index].has_content;
-                world.deploy(index, true);
-                if world.random.bool() {
-                    world.events.pop();
-                    world.processes[index].phase = Phase::Up;
-                    world.end(index, true, world.now + 10 * TICK);
-                }
-            }
-            world.tick().unwrap();
+mod slow {
+    use super::*;
+
+    #[test]
+    fn each_planted_fault_is_found() {
+        for (planted, broken) in [
+            (Planted::SilentMembersAreIgnored, world::BLIND),
+            (Planted::LostNodeLooksLikeCrash, world::GOOD_WITHDRAWN),
+            (Planted::StoreTakesOldRevisions, world::TWO_CONTENTS),
+            (Planted::EndsLeaveNoTrace, world::SPREAD),
+            (Planted::NodesServeByAddress, world::SPREAD),
+            (Planted::ApplicationsLookAlike, world::SPREAD),
+        ] {
+            let found = (0..600).find(|seed| run(*seed, Some(planted)) == Err(broken));
+            println!("{planted:?}: {found:?}");
+            assert!(found.is_some(), "{planted:?} was not found");
         }
-        let rollout = &world.rollout;
-        println!("{seed}: {}, {} tolerated", rollout.summary(), rollout.n_tolerated);
-        assert!(is_first_lost || (rollout.state == State::Promoted && rollout.n_tolerated > 0));
+    }
+
+    /// Half of the processes are deployed, and half crash. A loss of the one that has the first step must stop the rollout.
+    #[test]
+    fn a_good_content_arrives_unaided_while_two_percent_of_a_thousand_listeners_are_replaced_in_each_wait() {
+        for seed in 2..(n_seeds() / 500).max(5) {
+            let layout = [Layout::OwnAddresses, Layout::Containers, Layout::Proxy][seed as usize % 3];
+            let app = App {
+                polls: seed % 6 == 3,
+                ..App::web(1000, Harm::None)
+            };
+            let mut world = World::new(seed, layout, &[app], json!({}));
+            world.is_alarm_excusable = true;
+            world.start().unwrap();
+            let mut is_first_lost = false;
+            while world.rollout.state == State::Running && !is_first_lost {
+                let index = world.random.usize(..1000);
+                if world.now.is_multiple_of(WAIT / 20) && world.processes[index].phase == Phase::Up {
+                    is_first_lost = world.rollout.step() == 1 && world.processes[index].has_content;
+                    world.deploy(index, true);
+                    if world.random.bool() {
+                        world.events.pop();
+                        world.processes[index].phase = Phase::Up;
+                        world.end(index, true, world.now + 10 * TICK);
+                    }
+                }
+                world.tick().unwrap();
+            }
+            let rollout = &world.rollout;
+            println!("{seed}: {}, {} tolerated", rollout.summary(), rollout.n_tolerated);
+            assert!(is_first_lost || (rollout.state == State::Promoted && rollout.n_tolerated > 0));
+        }
     }
 }

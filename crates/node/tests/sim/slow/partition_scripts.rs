@@ -2,7 +2,7 @@
 
 use rollcall_node::Impairment;
 
-use super::script::{HTTP, Script};
+use crate::sim::script::{HTTP, Script};
 
 /// Five nodes. Service 0 has a gRPC and an HTTP client at node 0, and a gRPC client at node 4.
 fn five() -> Script {

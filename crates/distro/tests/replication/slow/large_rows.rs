@@ -4,8 +4,8 @@ use proptest::prelude::*;
 use rollcall_core::Millis;
 use rollcall_distro::codec::FORMAT;
 
-use super::check_at_rest;
-use super::cluster::{Cluster, Large, Step};
+use crate::check_at_rest;
+use crate::cluster::{Cluster, Large, Step};
 
 const ALL: [usize; 3] = [0, 1, 2];
 

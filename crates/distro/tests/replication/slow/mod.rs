@@ -1,0 +1,3 @@
+//! Tests that the default run skips.
+
+mod large_rows;
