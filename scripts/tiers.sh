@@ -82,7 +82,7 @@ tier_compile() { compile_tests python; }
 # One seed of each simulation, and none of the long cases. Outside cluster-tests these are in modules named `slow`: a feature
 # of a low crate would compile all crates above it again for the next tier.
 tier_default() {
-  export ROLLCALL_SEEDS=1 MIRROR_SEEDS=1 STORE_SEED=1 STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
+  export ROLLCALL_SEEDS=1 STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
   workspace_tests python --skip slow::
 }
 
@@ -114,7 +114,7 @@ tier_lint() {
 tier_full() {
   with_program
   cargo_test --features cluster-tests/full --test cluster --test native --test hostile
-  ROLLCALL_RING_SEEDS=4 cargo_test --test ring
+  ROLLCALL_SEEDS=4 cargo_test --test ring
 }
 
 tier_interop() {
@@ -226,9 +226,9 @@ tier_sim() {
   ROLLCALL_SEEDS=60 deal distro replication
   deal client simulation --ignored
   deal consensus group --ignored
-  MIRROR_SEEDS=2000 deal mirror simulation random_runs::
-  ROLLOUT_SEEDS=20000 deal rollout simulation no_fault
-  ROLLOUT_SEEDS=20000 deal rollout simulation a_good_content
+  ROLLCALL_SEEDS=2000 deal mirror simulation random_runs::
+  ROLLCALL_SEEDS=20000 deal rollout simulation no_fault
+  ROLLCALL_SEEDS=20000 deal rollout simulation a_good_content
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
   simulate node simulation --ignored
 }

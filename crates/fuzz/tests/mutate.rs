@@ -1,6 +1,6 @@
 //! Calls every entry with a seeded mutator, and checks that the node still serves.
 //!
-//! `ROLLCALL_FUZZ_SEED=n` chooses the seed, `ROLLCALL_FUZZ_RUNS=n` the number of inputs for each entry.
+//! `ROLLCALL_SEED=n` chooses the seed, `ROLLCALL_FUZZ_RUNS=n` the number of inputs for each entry.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -91,7 +91,7 @@ fn mutate(rng: &mut fastrand::Rng, seeds: &[Vec<u8>]) -> Vec<u8> {
 
 #[test]
 fn no_input_panics_or_stops_the_node_from_serving() {
-    let seed = from_env("ROLLCALL_FUZZ_SEED", 1);
+    let seed = from_env("ROLLCALL_SEED", 1);
     let n_runs = from_env("ROLLCALL_FUZZ_RUNS", DEFAULT_RUNS);
     assert_eq!(n_kept(), 1);
     for (name, entry, samples) in ENTRIES {

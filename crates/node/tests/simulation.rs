@@ -1,6 +1,6 @@
 //! Whole clusters in deterministic simulation: the same node type that the server runs.
 //!
-//! `ROLLCALL_SIM_SEED=n` runs one seed, `ROLLCALL_SIM_SEEDS=n` runs that many instead of the default, from
+//! `ROLLCALL_SEED=n` runs one seed, `ROLLCALL_SEEDS=n` runs that many instead of the default, from
 //! `ROLLCALL_SIM_FROM` on; `ROLLCALL_SIM_TRACE=1` prints every event, `ROLLCALL_SIM_ROW` one row (`sim/watch.rs`).
 //! `ROLLCALL_SIM_THOROUGH=1` adds the seeds that once failed and all planted faults; use the profile `sim` for it.
 //! Of the long run, `ROLLCALL_SIM_PLAN` chooses one plan, and `SIM_PART=K/N` the K-th of N equal shares of the seeds.
@@ -84,7 +84,7 @@ fn run_plan(plan: Plan) -> Option<Report> {
     let result = run(Plan { print_trace, ..plan });
     if let Err(broken) = &result {
         println!(
-            "seed {}: broken invariant: {}\n{}\nrun it again with ROLLCALL_SIM_SEED={}",
+            "seed {}: broken invariant: {}\n{}\nrun it again with ROLLCALL_SEED={}",
             plan.seed, broken.invariant, broken.what, plan.seed
         );
     }
@@ -105,7 +105,7 @@ const KNOWN_FAILURES: &[(&str, u64)] = &[
     ("stormy", 311),
 ];
 
-/// Takes long; `ROLLCALL_SIM_SEEDS` sets another number of seeds of each kind.
+/// Takes long; `ROLLCALL_SEEDS` sets another number of seeds of each kind.
 #[test]
 #[ignore = "run by scripts/test.sh sim"]
 fn invariants_hold_in_many_seeds() {
@@ -209,10 +209,10 @@ fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
 
 /// The seeds that are asked for.
 fn seeds(failed_once: &[u64], default: u64) -> Vec<u64> {
-    match from_env("ROLLCALL_SIM_SEED") {
+    match from_env("ROLLCALL_SEED") {
         Some(seed) => vec![seed],
         None => {
-            let n_seeds = from_env("ROLLCALL_SIM_SEEDS").unwrap_or(default);
+            let n_seeds = from_env("ROLLCALL_SEEDS").unwrap_or(default);
             let first = from_env("ROLLCALL_SIM_FROM").unwrap_or(1);
             failed_once
                 .iter()

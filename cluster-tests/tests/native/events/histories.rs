@@ -1,6 +1,6 @@
 //! Random histories of one service: `why` must agree with the list that a client gets, and name what was really done.
 //!
-//! The seeds are fixed. `SEED` names the first of other ones.
+//! The seeds are fixed. `ROLLCALL_SEED` names the first of other ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -260,7 +260,7 @@ async fn run(node: &Node, seed: u64) -> Result<Vec<String>> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn why_agrees_with_the_list_and_the_real_cause_after_each_step_of_random_histories() -> Result<()> {
     let cluster = never_busy().await;
-    let first: u64 = std::env::var("SEED").map_or(Ok(0), |seed| seed.parse())?;
+    let first: u64 = std::env::var("ROLLCALL_SEED").map_or(Ok(0), |seed| seed.parse())?;
     let runs = (0..16).map(|n| run(cluster.node(0), first.wrapping_add(n)));
     let all = futures_util::future::try_join_all(runs).await?;
     let seen: BTreeSet<_> = all.iter().flatten().map(String::as_str).collect();

@@ -1,4 +1,4 @@
-//! The state machine of the client against simulated servers, in virtual time. `SEED=n` runs one seed with its trace.
+//! The state machine of the client against simulated servers, in virtual time. `ROLLCALL_SEED=n` runs one seed with its trace.
 
 mod cluster;
 mod planted;
@@ -11,7 +11,7 @@ use crate::planted::Fault;
 use crate::world::World;
 
 fn run(seeds: Range<u64>) {
-    let only = std::env::var("SEED")
+    let only = std::env::var("ROLLCALL_SEED")
         .ok()
         .and_then(|seed| seed.parse::<u64>().ok());
     for seed in only.map_or(seeds, |seed| seed..seed + 1) {

@@ -58,8 +58,7 @@ fn operate(world: &mut World) {
 
 #[test]
 fn no_persistent_instance_is_lost_or_set_back_until_nacos_is_repaired_or_an_operator_decides() {
-    let n_seeds = std::env::var("MIRROR_SEEDS").map_or(8, |n| n.parse().unwrap());
-    for seed in 0..n_seeds {
+    for seed in crate::seeds(8) {
         let mut world = World::new(3, 2, seed);
         operate(&mut world);
         let backup = world.nacos.disk.clone();

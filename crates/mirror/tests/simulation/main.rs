@@ -1,4 +1,4 @@
-//! The mirror against a simulated Nacos. `MIRROR_SEEDS` sets the number of random runs.
+//! The mirror against a simulated Nacos. `ROLLCALL_SEED=n` runs one seed, `ROLLCALL_SEEDS=n` that many.
 
 #![allow(clippy::unwrap_used)]
 
@@ -9,7 +9,17 @@ mod operators;
 mod random_runs;
 mod world;
 
+use std::ops::Range;
+
 use rollcall_core::{Instance, ServiceKey};
+
+fn seeds(n_by_default: u64) -> Range<u64> {
+    let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
+    match number("ROLLCALL_SEED") {
+        Some(seed) => seed..seed + 1,
+        None => 0..number("ROLLCALL_SEEDS").unwrap_or(n_by_default),
+    }
+}
 
 fn service(number: usize) -> ServiceKey {
     ServiceKey::new("public", "G", &format!("s{number}"))

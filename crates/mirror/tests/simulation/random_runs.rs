@@ -243,8 +243,7 @@ fn simulate(seed: u64, planted: Option<Planted>) -> Result<usize, String> {
 
 #[test]
 fn no_list_has_a_loop_or_a_ghost_or_is_short() {
-    let n_seeds = std::env::var("MIRROR_SEEDS").map_or(12, |n| n.parse().unwrap());
-    for seed in 0..n_seeds {
+    for seed in crate::seeds(12) {
         assert_eq!(simulate(seed, None).err(), None, "seed {seed}");
     }
 }

@@ -25,8 +25,11 @@ const HARMS: [Harm; 8] = [
     Harm::DrainsDatabase,
 ];
 
+/// Enough runs to reach each end of a rollout. `ROLLCALL_SEEDS` can only raise the number.
+const MIN_SEEDS: u64 = 300;
+
 fn n_seeds() -> u64 {
-    std::env::var("ROLLOUT_SEEDS").map_or(300, |n| n.parse().unwrap())
+    std::env::var("ROLLCALL_SEEDS").map_or(MIN_SEEDS, |n| n.parse::<u64>().unwrap().max(MIN_SEEDS))
 }
 
 /// Runs one rollout, in two of three runs with faults during its first minute. Returns its last state, `None` for a refused
@@ -66,6 +69,10 @@ fn run(seed: u64, planted: Option<Planted>) -> Result<Option<State>, &'static st
 
 #[test]
 fn no_fault_spreads_a_bad_content_or_withdraws_a_good_one() {
+    if let Ok(seed) = std::env::var("ROLLCALL_SEED") {
+        assert_eq!(run(seed.parse().unwrap(), None).err(), None);
+        return;
+    }
     let ends: Vec<_> = (0..n_seeds()).map(|seed| run(seed, None)).collect();
     assert_eq!(ends.iter().enumerate().find(|(_, end)| end.is_err()), None);
     let states = [

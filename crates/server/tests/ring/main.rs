@@ -3,7 +3,7 @@
 //! histories, but frames and requests are values there; here they are bytes on connections that break, stall and
 //! refuse.
 //!
-//! `ROLLCALL_RING_SEED=n` runs one seed, `ROLLCALL_RING_SEEDS=n` that many instead of the default;
+//! `ROLLCALL_SEED=n` runs one seed, `ROLLCALL_SEEDS=n` that many instead of the default;
 //! `ROLLCALL_RING_TRACE=filter` prints the log of the members. A seed decides faults, delays and what clients do; random
 //! numbers of handshakes differ from run to run.
 
@@ -29,9 +29,9 @@ fn from_env(name: &str) -> Option<u64> {
 
 #[test]
 fn no_list_is_short_while_links_break_and_members_crash() {
-    let seeds: Vec<u64> = match from_env("ROLLCALL_RING_SEED") {
+    let seeds: Vec<u64> = match from_env("ROLLCALL_SEED") {
         Some(seed) => vec![seed],
-        None => (1..=from_env("ROLLCALL_RING_SEEDS").unwrap_or(DEFAULT_SEEDS)).collect(),
+        None => (1..=from_env("ROLLCALL_SEEDS").unwrap_or(DEFAULT_SEEDS)).collect(),
     };
     if let Ok(filter) = std::env::var("ROLLCALL_RING_TRACE") {
         let log = tracing_subscriber::fmt().with_env_filter(filter).without_time();
@@ -50,7 +50,7 @@ fn no_list_is_short_while_links_break_and_members_crash() {
                     match run(*seed) {
                         Ok(counts) => *total.lock() += counts,
                         Err(broken) => {
-                            panic!("seed {seed}: {broken}\nrun it again with ROLLCALL_RING_SEED={seed}")
+                            panic!("seed {seed}: {broken}\nrun it again with ROLLCALL_SEED={seed}")
                         }
                     }
                 }

@@ -1,7 +1,8 @@
 //! Whole stores, with the Raft library and real files, under random faults in virtual time. `invariants.rs` says what must
 //! stay true, and planted faults show that the checks notice.
 //!
-//! `STORE_SEED=n` runs one seed. A seed decides faults, delays and what clients do. Files are written on threads, so two runs
+//! `ROLLCALL_SEED=n` runs one seed, `ROLLCALL_SEEDS=n` that many.
+//! A seed decides faults, delays and what clients do. Files are written on threads, so two runs
 //! of a seed may differ in the order of events within one millisecond, and in all that follows from it.
 
 mod accidents;
@@ -11,8 +12,19 @@ mod planted;
 mod restored_disks;
 mod world;
 
+use std::ops::Range;
+
 use self::accidents::ACCIDENTS;
 use self::world::{FAULTS, World};
+
+/// The seeds that the environment asks for, or else `default`.
+fn seeds(default: Range<u64>) -> Range<u64> {
+    let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
+    match number("ROLLCALL_SEED") {
+        Some(seed) => seed..seed + 1,
+        None => number("ROLLCALL_SEEDS").map_or(default, |n_seeds| 1..n_seeds + 1),
+    }
+}
 
 /// Runs `test` on a new cluster. Even seeds have five nodes, the others three.
 fn with_world(seed: u64, test: impl AsyncFnOnce(World)) {
@@ -61,10 +73,7 @@ fn run_accidents(seed: u64) {
 
 #[test]
 fn the_invariants_hold_under_all_kinds_of_accidents() {
-    match std::env::var("STORE_SEED") {
-        Ok(seed) => run_accidents(seed.parse().unwrap()),
-        Err(_) => (0..ACCIDENTS.len() as u64).for_each(run_accidents),
-    }
+    seeds(0..ACCIDENTS.len() as u64).for_each(run_accidents);
 }
 
 #[test]
@@ -75,10 +84,7 @@ fn the_invariants_hold_for_a_thousand_seeds_of_accidents() {
 
 #[test]
 fn the_invariants_hold_under_all_kinds_of_faults() {
-    match std::env::var("STORE_SEED") {
-        Ok(seed) => run(seed.parse().unwrap()),
-        Err(_) => (1..=2).for_each(run),
-    }
+    seeds(1..3).for_each(run);
 }
 
 #[test]
@@ -94,10 +100,7 @@ fn run_restore(seed: u64) {
 
 #[test]
 fn restored_disks_never_diverge_silently() {
-    match std::env::var("STORE_SEED") {
-        Ok(seed) => run_restore(seed.parse().unwrap()),
-        Err(_) => (1..=2).for_each(run_restore),
-    }
+    seeds(1..3).for_each(run_restore);
 }
 
 #[test]
