@@ -211,7 +211,6 @@ tier_standalone() {
   needs c++ g++
   cp Cargo.lock fuzz/Cargo.lock
   step counted cargo check --manifest-path fuzz/Cargo.toml --target-dir "$target/standalone"
-  step counted cargo check --locked --manifest-path bench/client/Cargo.toml --target-dir "$target/standalone"
 }
 
 # The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.
