@@ -4,7 +4,7 @@
 #   scripts/test.sh            the default run: unit tests, and the main paths of all features. Needs no root
 #   scripts/test.sh TIER...    these tiers instead. Each passes by itself
 #
-#   without root:  unit extended lint full interop console ecosystem upgrade rnacos migration platforms standalone,
+#   without root:  unit extended lint full interop console ecosystem upgrade migration platforms,
 #                  and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
 #   as root:       smoke deploy chaos kubernetes image release arm64
@@ -14,11 +14,11 @@
 # ROLLCALL_BIN names the program under test. .cache/logs has the output of each tier. The last line is `N passed, N failed`.
 source "$(dirname "$0")/lib.sh"
 
-all=(extended lint full interop console ecosystem upgrade rnacos sim performance hostile soak console-scale deploy chaos
-  kubernetes image release platforms standalone arm64)
+all=(extended lint full interop console ecosystem upgrade sim performance hostile soak console-scale deploy chaos
+  kubernetes image release platforms arm64)
 others=(default unit compile build smoke migration renew-instructions)
 
-# tier_named NAME: prints the tier with this name, or the one that has the tests of a layer of 0.2.0
+# tier_named NAME: prints the tier with this name, or the one that has the tests of a former tier
 tier_named() {
   case $1 in
     tools) echo compile ;;
@@ -26,7 +26,8 @@ tier_named() {
     simulation) echo unit ;;
     golden | library) echo extended ;;
     cluster | native) echo full ;;
-    clients | other-clients | monitoring | outside) echo interop ;;
+    clients | other-clients | monitoring | outside | rnacos) echo interop ;;
+    standalone) echo platforms ;;
     timed) echo performance ;;
     console-long) echo console-scale ;;
     chart) echo deploy ;;

@@ -69,3 +69,10 @@ def test_extended_replaces_the_default_run_and_has_one_set_of_features(run):
     tests = [call for call in calls if call.startswith("test")]
     assert code == 0 and len(tests) == 4 and tests[-1].endswith("--doc")
     assert all("--features cluster-tests/extended " in call for call in tests)
+
+
+@pytest.mark.parametrize(("former", "tier"), [("rnacos", "interop"), ("standalone", "platforms")])
+def test_a_former_name_runs_the_tier_that_has_its_tests(run, tmp_path: Path, former: str, tier: str) -> None:
+    (tmp_path / "scripts/tiers.sh").write_text('#!/bin/sh\necho "$1" | tee calls\n')
+    code, _, calls = run("test.sh", former, failing="nothing")
+    assert code == 0 and calls == [tier]

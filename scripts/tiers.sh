@@ -135,6 +135,9 @@ tier_interop() {
   else
     echo "skipped: Samba needs root and a mount namespace"
   fi
+  RNACOS_BIN=$(rnacos_program dev)
+  export RNACOS_BIN
+  ignored_tests --test servers -- rnacos::
 }
 
 tier_console() {
@@ -170,13 +173,6 @@ tier_upgrade() {
   ROLLCALL_SEEDS=60 step cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
 
-tier_rnacos() {
-  RNACOS_BIN=$(rnacos_program dev)
-  export RNACOS_BIN
-  with_program
-  cargo_test --test servers -- --ignored --nocapture rnacos::
-}
-
 tier_migration() {
   [ -n "${NACOS_ADDRESSES:-}" ] || die "set NACOS_ADDRESSES, see cluster-tests/ecosystem/README.md"
   local skipped=()
@@ -202,15 +198,12 @@ test_windows_archive() {
 tier_platforms() {
   step counted scripts/cross.sh check aarch64-apple-darwin cluster-tests
   step counted scripts/cross.sh check x86_64-pc-windows-msvc
-  needs_root
-  step test_windows_archive
-}
-
-# These programs use our crates, but have workspaces of their own.
-tier_standalone() {
+  # The fuzz targets use our crates, but have a workspace of their own.
   needs c++ g++
   cp Cargo.lock fuzz/Cargo.lock
   step counted cargo check --manifest-path fuzz/Cargo.toml --target-dir "$target/standalone"
+  needs_root
+  step test_windows_archive
 }
 
 # The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.

@@ -29,7 +29,7 @@ macro_rules! run_all {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh rnacos"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_scenarios_pass_against_rnacos() -> Result<()> {
     let program = std::env::var("RNACOS_BIN").context("RNACOS_BIN must name the program of r-nacos")?;
     let (block, folder) = (Block::claim(1), tempfile::tempdir()?);
