@@ -1,12 +1,13 @@
 """Tests of the statistics and the tables of scripts/bench.sh, and of how it runs servers."""
 
-import importlib
 import shlex
 import socket
 import sys
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from compare import __main__ as main
 from compare import machine, servers, tables
 from compare.loads import NEW_NODES, OLD_NODES, STEPS, Figure, Kind, Load, loads
 from compare.results import Results, Spread, has_settled
@@ -116,8 +117,6 @@ def test_a_load_waits_for_the_work_that_the_last_one_left(monkeypatch, busy_for,
 
 
 def test_nodes_that_form_no_cluster_fail_only_their_round(port, monkeypatch):
-    monkeypatch.setitem(sys.modules, "compare.plot", SimpleNamespace())  # It needs matplotlib.
-    main = importlib.import_module("compare.__main__")
     monkeypatch.setattr(servers, "START_SECONDS", 0)
     monkeypatch.setattr(main, "run_load", lambda *_: servers.wait_until_replicating(3))
     results = Results(["other"])
@@ -138,3 +137,13 @@ def test_a_read_over_grpc_is_compared_with_one_of_the_same_size_over_http() -> N
         results.add(load, "Rollcall", 1, [{"per_s": 1, tables.CPU_TIME: cpu_time}])
     table = tables.report(results).partition("against HTTP")[2]
     assert "| gRPC configuration, 10 KB | 1.20 |\n| gRPC configuration, 100 KB | 1.50 |" in table
+
+
+def test_a_run_replaces_only_the_tables_of_the_former_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    page = tmp_path / "performance.md"
+    page.write_text((Path(__file__).parents[1] / main.PAGE).read_text())
+    monkeypatch.setattr(main, "PAGE", page)
+    main.write_page("| former run |")
+    main.write_page("| latest run |")
+    text = page.read_text()
+    assert "| latest run |" in text and "| former run |" not in text and "| with logins |" in text

@@ -29,18 +29,16 @@
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
 #   --cluster NAME=COMMAND   as --server, for each of three members in the step `cluster`. $ROLLCALL_MEMBERS has their addresses
 #   --warm                   keeps the servers of both running, and first repeats each load until they get no faster: for a JVM
-#   --docs                   writes the tables and the chart into docs/reference/performance.md
+#   --docs                   writes the tables to the end of docs/reference/performance.md
 #
 # It measures the program of build-release.sh, on ports from BENCH_PORT (23848) on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and
-# REGLOAD_BIN name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and
-# .cache/bench.svg the chart.
+# REGLOAD_BIN name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
 case " $* " in *" -h "* | *" --help "*) print_help && exit ;; esac
 
-python=$(venv bench scripts/requirements/bench.txt)/bin/python
-compare() { PYTHONPATH=bench PYTHONPYCACHEPREFIX=$cache/pycache "$python" -m compare --scratch "$cache" "$@"; }
+compare() { PYTHONPATH=bench PYTHONPYCACHEPREFIX=$cache/pycache python3 -m compare --scratch "$cache" "$@"; }
 # Wrong arguments are refused before the builds.
 compare --check "$@"
 

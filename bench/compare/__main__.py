@@ -6,7 +6,6 @@ import json
 import os
 import platform
 import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -14,13 +13,12 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, TextIO
 
-from . import machine, plot, restart, servers, tables
+from . import machine, restart, servers, tables
 from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
 from .results import Results, has_settled
 from .servers import JoinError, Server, ServerError
 
 PAGE = Path("docs/reference/performance.md")
-PAGE_CHART = Path("docs/images/performance.svg")
 LOAD_SECONDS = 900
 # Number of the port of the first server that stays. Clusters take the ports before it.
 FIRST_WARM = 10
@@ -160,15 +158,12 @@ def method(rounds: int, seconds: float, quick: bool) -> str:
     )
 
 
-def write_page(text: str, chart: Path | None) -> None:
+def write_page(text: str) -> None:
     before, begin, rest = PAGE.read_text().partition("<!-- scripts/bench.sh --docs writes from here -->\n")
     _, end, after = rest.partition("<!-- to here -->\n")
     if not end:
         sys.exit(f"error: {PAGE} lacks the two comments between which the results go")
-    if chart:
-        shutil.copyfile(chart, PAGE_CHART)
-        text = f"![Rates as a share of the baseline](../{PAGE_CHART.relative_to(PAGE.parent.parent)})\n\n{text}"
-    PAGE.write_text(f"{before}{begin}\n{text}\n{end}{after}")
+    PAGE.write_text(f"{before}{begin}\n## All tables of the latest run\n\n{text}\n{end}{after}")
 
 
 def main() -> int:
@@ -193,10 +188,8 @@ def main() -> int:
                         measure(options, load, server, number, results, raw)
     text = method(rounds, seconds, options.quick) + tables.report(results)
     print(text, end="")
-    chart = options.scratch / "bench.svg"
-    drawn = plot.draw(results, chart)
     if options.docs:
-        write_page(text, chart if drawn else None)
+        write_page(text)
     return 1 if results.failures else 0
 
 
