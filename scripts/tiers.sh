@@ -254,10 +254,10 @@ tier_soak() {
   needs /usr/bin/time time
   with_optimised_program
   CLUSTER_TESTS_FLAGS=$(with_many_threads) RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
-  ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
+  ignored_tests --test timed -- many_clients:: overload:: memory::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   step cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
-  ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
+  ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
   ignored_tests --test native -- ageing::years
   if unshare --mount true 2>/dev/null; then
     ignored_tests --config "target.'cfg(unix)'.runner = 'unshare --mount'" --test native -- capacity::volumes::

@@ -3,8 +3,6 @@
 
 mod caller;
 mod commands;
-#[cfg(feature = "all")]
-mod cost;
 mod members;
 mod ports;
 

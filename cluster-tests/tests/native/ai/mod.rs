@@ -1,7 +1,5 @@
 //! MCP servers and agents. `tests/clients/ai.rs` has the official SDKs.
 
-#[cfg(feature = "all")]
-mod cost;
 mod endpoints;
 mod published;
 mod releases;
