@@ -13,11 +13,12 @@ if read -r free options < <(findmnt -bnf -o AVAIL,OPTIONS /dev/shm) && ((free > 
 fi
 on_disk=$(mktemp -d)
 trap 'rm -rf "$work" "$on_disk"; report_steps' EXIT
+cpus=$(scripts/cpus.sh)
 
 # cargo_test ARGUMENT...: a step that runs tests. Most of them wait for nodes, so two run for each core. A part of the workspace
 # would have other features, and compile its dependencies again.
 cargo_test() {
-  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} step cargo test --workspace --locked --no-fail-fast "$@"
+  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * cpus))} step cargo test --workspace --locked --no-fail-fast "$@"
 }
 
 # all_tests ARGUMENT...: as cargo_test, with the tests of all tiers
@@ -126,7 +127,7 @@ tier_interop() {
   with_program
   all_tests --test native -- balancers:: dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
   ignored_tests --test native -- rollouts::python::
-  RUST_TEST_THREADS=$(nproc) all_tests --test clients -- --include-ignored
+  RUST_TEST_THREADS=$cpus all_tests --test clients -- --include-ignored
   step scripts/monitoring.sh "$ROLLCALL_BIN"
   step scripts/api-schema.sh "$ROLLCALL_BIN"
   if unshare --mount true 2>/dev/null; then
@@ -164,7 +165,7 @@ tier_upgrade() {
   CLUSTER_TESTS_0_5_PROGRAM=${CLUSTER_TESTS_0_5_PROGRAM:-$(release_program 9cdebdbd)}
   export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5}_PROGRAM
   with_program
-  RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
+  RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- \
     rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::
   # An unoptimised release needs too long to write the full number.
   export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
