@@ -10,7 +10,6 @@ use rollcall_core::{ConfigurationKey, Limit, limits};
 use rollcall_node::rights::Scope;
 use rollcall_wire::api_version::Api;
 use rollcall_wire::document::Document;
-use rollcall_wire::json;
 
 use super::{Shown, names, namespace, required};
 use crate::http::app::HttpApp;
@@ -299,21 +298,16 @@ pub(in crate::http) fn write_page<T>(
     items: &[T],
     write: impl Fn(&mut Document, &T),
 ) {
-    out.extend_from_slice(b"{\"totalCount\":");
-    json::unsigned(out, n_all as u64);
-    json::member(out, "pageNumber");
-    json::unsigned(out, no as u64);
-    json::member(out, "pagesAvailable");
-    json::unsigned(out, n_all.div_ceil(size) as u64);
-    json::member(out, "pageItems");
-    out.push(b'[');
-    for (at, item) in items.iter().enumerate() {
-        if at > 0 {
-            out.push(b',');
+    paging::write_envelope(out, n_all, no, n_all.div_ceil(size), |out| {
+        out.push(b'[');
+        for (at, item) in items.iter().enumerate() {
+            if at > 0 {
+                out.push(b',');
+            }
+            write(out, item);
         }
-        write(out, item);
-    }
-    out.extend_from_slice(b"]}");
+        out.push(b']');
+    });
 }
 
 #[cfg(test)]

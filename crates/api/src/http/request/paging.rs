@@ -58,23 +58,36 @@ impl Page {
         write: impl Fn(&mut Document, T) + Send + 'static,
     ) -> Reply {
         Reply::data(params.api(), |out| {
-            out.extend_from_slice(b"{\"totalCount\":");
-            json::unsigned(out, items.len() as u64);
-            json::member(out, "pageNumber");
-            json::unsigned(out, self.no as u64);
-            json::member(out, "pagesAvailable");
             // As in Nacos 3.0.3, this number is one too high when the last page is full.
             let available = if items.is_empty() {
                 0
             } else {
                 items.len() / self.size + 1
             };
-            json::unsigned(out, available as u64);
-            json::member(out, "pageItems");
-            out.list(self.of(items).to_vec(), write);
-            out.push(b'}');
+            write_envelope(out, items.len(), self.no, available, |out| {
+                out.list(self.of(items).to_vec(), write);
+            });
         })
     }
+}
+
+/// Writes page `no` of a list that has `n_items` on `n_pages`. `write_items` writes the array of this page.
+pub(in crate::http) fn write_envelope(
+    out: &mut Document,
+    n_items: usize,
+    no: usize,
+    n_pages: usize,
+    write_items: impl FnOnce(&mut Document),
+) {
+    out.extend_from_slice(b"{\"totalCount\":");
+    json::unsigned(out, n_items as u64);
+    json::member(out, "pageNumber");
+    json::unsigned(out, no as u64);
+    json::member(out, "pagesAvailable");
+    json::unsigned(out, n_pages as u64);
+    json::member(out, "pageItems");
+    write_items(out);
+    out.push(b'}');
 }
 
 /// Page `no` of `items`, counted from 1. 0 counts as 1. A page after the end is empty.
