@@ -16,7 +16,7 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
-use crate::leader_wait::{LEADER, RETRY};
+use crate::leader_wait::{LEADER, RETRY_INTERVAL};
 use crate::{events, fallback_values, persistent_instances, review, rules, secrets, store_gate};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
@@ -201,7 +201,7 @@ async fn catch_up(app: &Application) {
             exec.with_node(|node, turn| node.persistent.serve_old(turn));
             serves_old = true;
         }
-        sleep(RETRY).await;
+        sleep(RETRY_INTERVAL).await;
     }
     exec.node().lists.set_awaits_store(false);
 }

@@ -15,7 +15,7 @@ use tracing::debug;
 use crate::application::Application;
 
 /// Time between two checks of the size.
-const PAUSE: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Number of checks after a change was announced. Its write ends within that time.
 const N_CHECKS: usize = 20;
 /// Largest number of entries in one command. Other writes wait while it is applied.
@@ -33,7 +33,7 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 if let Err(error) = evict(&app).await {
                     debug!(%error, "cannot evict entries of the history now");
                 }
-                sleep(PAUSE).await;
+                sleep(CHECK_INTERVAL).await;
             }
         }
     })

@@ -14,9 +14,9 @@ use smol_str::SmolStr;
 use crate::vault::Vault;
 
 /// Longest wait for a member that does not tell its keys. One that is down may be about to start.
-const ANSWER_WAIT: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 /// Longest wait for a member that starts too. In a cold start, that one waits 30 s for the disk snapshot of this node.
-const START_WAIT: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) type KeySet = BTreeSet<KeyId>;
 
@@ -57,11 +57,11 @@ impl KeyNeeds {
     /// True when this node, which has `waited` so far, must leave its clients to `other`.
     pub(crate) fn yields_to(&self, other: &KeyHolder, waited: Duration) -> bool {
         let Some(keys) = &other.keys else {
-            return waited < ANSWER_WAIT;
+            return waited < RESPONSE_TIMEOUT;
         };
         let has = |needed: &KeySet| needed.is_subset(keys);
         // A starting member must be better in every way, so that no two wait for each other.
-        self.unmet.iter().any(has) && (other.is_ready || (waited < START_WAIT && self.met.iter().all(has)))
+        self.unmet.iter().any(has) && (other.is_ready || (waited < START_TIMEOUT && self.met.iter().all(has)))
     }
 }
 
@@ -135,7 +135,7 @@ mod tests {
                 is_ready,
                 keys,
             };
-            let found = [Duration::ZERO, START_WAIT].map(|waited| needs.yields_to(&other, waited));
+            let found = [Duration::ZERO, START_TIMEOUT].map(|waited| needs.yields_to(&other, waited));
             assert_eq!(found, at_first_and_later, "{:?}, ready: {is_ready}", other.keys);
         }
     }

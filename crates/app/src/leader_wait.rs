@@ -6,4 +6,4 @@ use std::time::Duration;
 /// the node serves what it has.
 pub(crate) const LEADER: Duration = Duration::from_secs(3);
 /// Time between two looks at the leader.
-pub(crate) const RETRY: Duration = Duration::from_millis(50);
+pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(50);

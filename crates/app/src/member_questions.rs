@@ -26,7 +26,7 @@ use crate::application::Application;
 use crate::sender::Sender;
 
 /// Longest wait for the answer of another member.
-const WAIT: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The same for a member that is down or leaving, so that a lost machine does not delay every response.
 const WAIT_WHEN_DOWN: Duration = Duration::from_millis(250);
@@ -186,7 +186,7 @@ async fn send(app: &Application, to: &MemberStatus, query: &str) -> Result<Bytes
     let silent = || missing(&to.address, MissingReason::Silent);
     let wait = match to.state {
         MemberState::Down => WAIT_WHEN_DOWN,
-        _ => WAIT,
+        _ => RESPONSE_TIMEOUT,
     };
     let asking = app.peers().ok_or_else(silent)?.ask(&to.address, query);
     match tokio::time::timeout(wait, asking).await.map_err(|_| silent())? {

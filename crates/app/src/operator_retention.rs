@@ -24,7 +24,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::application::Application;
-use crate::leader_wait::RETRY;
+use crate::leader_wait::RETRY_INTERVAL;
 use crate::member_questions::{Question, ask_others};
 use crate::sender::Sender;
 
@@ -37,7 +37,7 @@ const PATH_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Longest time between two questions for the tenures of the others.
 const MAX_ASK_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Longest wait for a running member that may become a witness.
-const WITNESS_WAIT: Millis = Millis::secs(60);
+const WITNESS_TIMEOUT: Millis = Millis::secs(60);
 /// Time for which a member reports that it has kept old data.
 const REPORT_TIME: Millis = Millis::secs(86_400);
 
@@ -89,7 +89,7 @@ pub fn run(app: Application, withheld: Option<(Tenure, Vec<RowOp>)>) -> BoxFutur
             exec.with_node(|node, turn| node.peers.hold_start(false, turn));
         }
         while !exec.node().is_ready() {
-            sleep(RETRY).await;
+            sleep(RETRY_INTERVAL).await;
         }
         join3(
             renew_and_purge(&app, file),
@@ -105,7 +105,7 @@ async fn decide(app: &Application, file: &OperatorDataFile, tenure: Tenure, rows
     let exec = app.executor();
     // The readiness gate knows for how long members are worth waiting for.
     while !exec.node().peers.has_reached_hold() {
-        sleep(RETRY).await;
+        sleep(RETRY_INTERVAL).await;
     }
     let now = exec.now().earliest();
     let (has_lapsed, days) = (tenure.has_lapsed(now), now.since(tenure.until).0 / 86_400_000);
@@ -136,7 +136,7 @@ async fn decide(app: &Application, file: &OperatorDataFile, tenure: Tenure, rows
 /// The address of a witness for the time since `left`.
 async fn find_witness(app: &Application, left: Millis) -> Option<SmolStr> {
     let exec = app.executor();
-    let deadline = exec.now().mono + WITNESS_WAIT;
+    let deadline = exec.now().mono + WITNESS_TIMEOUT;
     loop {
         let (mut holders, is_any_silent) = holders(app).await;
         holders.retain(|(_, holder)| holder.since <= left.0);
@@ -150,7 +150,7 @@ async fn find_witness(app: &Application, left: Millis) -> Option<SmolStr> {
         if (holders.is_empty() && !is_any_silent) || exec.now().mono >= deadline {
             return None;
         }
-        sleep(RETRY).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 
@@ -195,7 +195,7 @@ async fn renew_and_purge(app: &Application, file: &OperatorDataFile) {
 
 /// Takes over the tenure of the members whose data this one has. So it survives when all disks are replaced, one at a time.
 async fn inherit_tenure(app: &Application, file: &OperatorDataFile) {
-    let (exec, mut pause) = (app.executor(), RETRY);
+    let (exec, mut pause) = (app.executor(), RETRY_INTERVAL);
     loop {
         let (mut holders, _) = holders(app).await;
         let in_sync = exec.node().peers.in_sync(exec.now());

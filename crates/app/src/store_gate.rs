@@ -12,7 +12,7 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::key_gate::{KeyHolder, KeyNeeds, KeySet, KeyVerdict};
-use crate::leader_wait::RETRY;
+use crate::leader_wait::RETRY_INTERVAL;
 use crate::member_questions::ask_others;
 use crate::secrets::administration::KeyIds;
 use crate::sender::Sender;
@@ -28,7 +28,7 @@ pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {
         let updating = async {
             while !app.executor().node().is_complete() {
                 update(&app);
-                sleep(RETRY).await;
+                sleep(RETRY_INTERVAL).await;
             }
             app.key_gate().set(KeyVerdict::Started);
             update(&app);

@@ -25,7 +25,7 @@ use crate::{holds, listener};
 const PAUSE: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(30));
 const REST: u32 = 50;
 /// Least pause before a list that somebody has asked for.
-const SHORTEST_PAUSE: Duration = Duration::from_millis(500);
+const MIN_REQUESTED_LIST_DELAY: Duration = Duration::from_millis(500);
 
 /// What a round has left.
 pub(crate) struct Round {
@@ -71,7 +71,7 @@ async fn lead(link: &Arc<Link>) -> Infallible {
             .await
             .is_ok()
         {
-            sleep(took.clamp(SHORTEST_PAUSE, PAUSE.1)).await;
+            sleep(took.clamp(MIN_REQUESTED_LIST_DELAY, PAUSE.1)).await;
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::state::Backlog;
 use crate::write_through::WriteThrough;
 
 /// Pause after the clients for Nacos could not be made.
-const RETRY: Duration = Duration::from_secs(30);
+const RETRY_BACKOFF: Duration = Duration::from_secs(30);
 
 /// Takes the row of the store. Writes change their way before the store applies anything later.
 pub(crate) fn take(app: &Application, state: State) {
@@ -100,7 +100,7 @@ async fn serve(app: &Application, bridge: Arc<Bridge>, sources: &mpsc::Sender<mi
             }
         }
         app.bridging().counts.failures.add();
-        sleep(RETRY).await;
+        sleep(RETRY_BACKOFF).await;
     };
     info!(nodes = ?bridge.source.nodes, "the bridge to Nacos runs");
     let source = mirror::Source {

@@ -19,7 +19,7 @@ use crate::library;
 use crate::output::{Output, note};
 
 /// Time for which each step of a rollout is watched.
-const WAIT: Span = Span(5_000);
+const STEP_INTERVAL: Span = Span(5_000);
 
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, settings: &Flags) -> Result<Outcome, CommandError> {
@@ -101,7 +101,7 @@ async fn roll_out(call: &Invocation, [data_id, old, new]: [&str; 3]) -> Result<(
             base_version: present.revision.version,
             plan: RolloutPlan {
                 steps: vec!["1".into()],
-                wait: Some(WAIT),
+                wait: Some(STEP_INTERVAL),
                 ..RolloutPlan::default()
             },
             note: Some(format!("demo: {new}")),

@@ -16,7 +16,7 @@ use crate::error::CommandError;
 use crate::invocation::Outcome;
 
 /// Longest time to wait for the answer.
-const LIMIT: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs the command. It needs no credentials.
 pub(crate) async fn run(flags: &GlobalFlags) -> Result<Outcome, CommandError> {
@@ -32,7 +32,7 @@ pub(crate) async fn run(flags: &GlobalFlags) -> Result<Outcome, CommandError> {
         },
         false => target.tls.clone(),
     };
-    let client = HttpClient::new(&tls, LIMIT).map_err(ClientError::Http)?;
+    let client = HttpClient::new(&tls, RESPONSE_TIMEOUT).map_err(ClientError::Http)?;
     let troubles = join_all(target.nodes.iter().map(|node| trouble(&client, &target, node))).await;
     match troubles.into_iter().flatten().collect::<Vec<_>>().as_slice() {
         [] => Ok(Outcome::silent()),

@@ -13,7 +13,7 @@ use crate::invocation::Invocation;
 use crate::output::note;
 
 /// Time between two looks at the connection of a client.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The flag for a network that does not carry gRPC.
 #[derive(Args)]
@@ -72,7 +72,7 @@ pub(crate) async fn attend(call: &Invocation, client: &Client) -> Infallible {
     let reporting = async {
         let (mut is_offline, mut is_refusal_told) = (false, false);
         loop {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             let status = client.status();
             if status.counters.refused_listens > 0 && !std::mem::replace(&mut is_refusal_told, true) {
                 note("the server refuses listening, so changes come up to a minute late");

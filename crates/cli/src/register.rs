@@ -23,7 +23,7 @@ use crate::naming::selection::Address;
 use crate::output::{Output, note};
 
 /// Longest wait for the confirmation of the deregistration. The program must get its signal, even if no node answers.
-const DEREGISTRATION_LIMIT: Duration = Duration::from_secs(3);
+const DEREGISTRATION_TIMEOUT: Duration = Duration::from_secs(3);
 /// Time between two attempts to connect to the program.
 const KNOCK: Duration = Duration::from_millis(100);
 
@@ -228,7 +228,7 @@ async fn enable_when_listening(registration: Option<&mut Registration>, instance
 async fn deregister(registration: Option<Registration>) {
     if let Some(registration) = registration
         && !matches!(
-            timeout(DEREGISTRATION_LIMIT, registration.end()).await,
+            timeout(DEREGISTRATION_TIMEOUT, registration.end()).await,
             Ok(Ok(()))
         )
     {

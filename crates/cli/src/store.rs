@@ -21,7 +21,7 @@ use crate::invocation::{Invocation, Outcome};
 use crate::output::{Output, note};
 
 /// Longest wait for the problems of the other members.
-const SURVEY_WAIT: Duration = Duration::from_secs(5);
+const SURVEY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The parts of the answer that are printed.
 #[derive(Debug, Deserialize)]
@@ -98,7 +98,7 @@ pub(crate) async fn first_problem(call: &Invocation) -> Option<String> {
 async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {
     let paging = Paging::default();
     let listing = call.connection.list::<ListNodes, _>(&paging, usize::MAX);
-    let Ok(Ok(members)) = timeout(SURVEY_WAIT, listing).await else {
+    let Ok(Ok(members)) = timeout(SURVEY_TIMEOUT, listing).await else {
         note("the other members could not be asked, so this is the view of one node");
         return Vec::new();
     };

@@ -26,7 +26,7 @@ use crate::responder::{Responder, Scratch};
 /// Longest time until the next query is complete, and longest time for the client to take a response.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause after a failed accept. The usual cause is that there are no free file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 /// Memory in the kernel for the responses that a client has not taken, in bytes.
 const SEND_BUFFER: usize = 64 << 10;
 
@@ -54,7 +54,7 @@ impl TcpServer {
                 Ok(_) => {}
                 Err(error) => {
                     warn!(%error, "cannot accept a connection for DNS");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tokio::time::sleep(ACCEPT_BACKOFF).await;
                 }
             }
         }

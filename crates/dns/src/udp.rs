@@ -16,18 +16,18 @@ use crate::query::MAX_QUERY;
 use crate::responder::{Responder, Scratch};
 
 /// Pause after a failure of the socket.
-const FAILURE_PAUSE: Duration = Duration::from_millis(100);
+const FAILURE_BACKOFF: Duration = Duration::from_millis(100);
 /// Longest time for which queries wait while the node starts. It is below the 5 s after which most clients ask again.
-const START_WAIT: Millis = Millis::secs(3);
+const START_TIMEOUT: Millis = Millis::secs(3);
 /// Time between two looks at whether the node has its data.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Serves until `stop`, after which the socket must be interrupted.
 pub(crate) fn serve(socket: &UdpSocket, responder: &Responder, clock: &Clock, stop: &CancellationToken) {
     // nginx, dnsmasq and CoreDNS pass SERVFAIL on instead of asking another node. A late answer serves them better.
-    let deadline = clock.now().mono + START_WAIT;
+    let deadline = clock.now().mono + START_TIMEOUT;
     while !responder.node().is_complete() && clock.now().mono <= deadline && !stop.is_cancelled() {
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
     let (mut buffer, mut scratch) = (vec![0; MAX_QUERY], Scratch::default());
     loop {
@@ -40,7 +40,7 @@ pub(crate) fn serve(socket: &UdpSocket, responder: &Responder, clock: &Clock, st
             Ok(None) => continue,
             Err(error) => {
                 warn!(%error, "cannot receive a DNS query");
-                std::thread::sleep(FAILURE_PAUSE);
+                std::thread::sleep(FAILURE_BACKOFF);
                 continue;
             }
         };

@@ -13,7 +13,7 @@ use crate::*;
 
 const SECOND: u64 = 1_000 << 16;
 const START: u64 = 1_700_000_000 * SECOND;
-const LIFE: Millis = Millis::secs(7 * 24 * 3600);
+const EVENT_TTL: Millis = Millis::secs(7 * 24 * 3600);
 
 /// A journal with its queue and its clock.
 struct Fixture {
@@ -45,7 +45,7 @@ impl Fixture {
             JournalSettings {
                 dir,
                 size,
-                life: LIFE,
+                life: EVENT_TTL,
             },
             &recorder,
         );
@@ -96,7 +96,7 @@ impl Fixture {
         let (time, wall) = (self.now, Millis(self.now >> 16));
         let clocks = Now {
             steady: self.steady.map_or(wall, |steady| Millis(steady >> 16)),
-            ..Now::at(LIFE, wall)
+            ..Now::at(EVENT_TTL, wall)
         };
         Moment { time, clocks }
     }
@@ -268,7 +268,7 @@ fn size_age_and_memory_bound_the_history_and_move_its_begin() {
                 .sum::<u64>()
         };
         assert!(on_disk() <= most);
-        fixture.now += (LIFE.0 << 16) + SECOND;
+        fixture.now += (EVENT_TTL.0 << 16) + SECOND;
         fixture.settle();
         assert_eq!((fixture.all().records.len(), on_disk()), (0, 0));
         if dir.is_some() {

@@ -12,7 +12,7 @@ use crate::values::{Field, are_same, differing, with};
 /// Time within which the lists of Nacos show a batch or an override that it has acknowledged.
 const SETTLING: Millis = Millis::secs(5);
 /// Pause after an override that Nacos has not taken.
-const RETRY: Millis = Millis::secs(5);
+const RETRY_BACKOFF: Millis = Millis::secs(5);
 
 #[derive(Debug)]
 enum Basis {
@@ -136,7 +136,7 @@ impl Agreement {
     /// Takes the response to an override.
     pub(crate) fn responded(&mut self, failure: Option<String>, now: Millis) {
         let Some(sent) = self.sent.take() else { return };
-        self.failure = failure.map(|reason| (reason, now + RETRY));
+        self.failure = failure.map(|reason| (reason, now + RETRY_BACKOFF));
         if self.failure.is_none() {
             self.basis = Basis::Agreed(sent);
             self.settled_at = now + SETTLING;

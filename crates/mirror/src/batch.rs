@@ -12,7 +12,7 @@ use smol_str::format_smolstr;
 use crate::message::{Failure, ID_PREFIX, Request, Rows};
 
 /// Time after which a refused row is offered again.
-const RETRY: Millis = Millis::secs(60);
+const RETRY_BACKOFF: Millis = Millis::secs(60);
 
 /// A row that Nacos does not take.
 #[derive(Debug)]
@@ -91,7 +91,7 @@ impl Batch {
                         Refusal {
                             instance,
                             reason,
-                            retry_at: now + RETRY,
+                            retry_at: now + RETRY_BACKOFF,
                         },
                     );
                 }

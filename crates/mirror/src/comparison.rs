@@ -13,7 +13,7 @@ use crate::report::Refused;
 const REPLICATION: Millis = Millis::secs(1);
 /// Time for which a superseded address is not mirrored while its native row is here, or Nacos calls it unhealthy. Nacos keeps the
 /// rows of a dead node for three minutes.
-const GHOST_LIFE: Millis = Millis::secs(240);
+const GHOST_TTL: Millis = Millis::secs(240);
 
 /// The result of a comparison.
 #[derive(Debug, Default)]
@@ -70,7 +70,7 @@ pub(crate) fn compare(
             let returned = listed
                 .get(key)
                 .filter(|it| it.healthy && !here.native.contains_key(key));
-            let life = returned.map_or(GHOST_LIFE, |it| it.beat_times().timeout.min(GHOST_LIFE));
+            let life = returned.map_or(GHOST_TTL, |it| it.beat_times().timeout.min(GHOST_TTL));
             if !found.has_aged(row.stamp, life, hybrid) {
                 superseded.insert(key);
                 found.hidden.extend(returned.map(|_| key.clone()));

@@ -19,11 +19,11 @@ use crate::tracking::{Absence, Reconciliation, Tracking, served};
 /// Age of a connection from which its lists count as complete. A Nacos node that has just started lacks rows.
 const WARM_UP: Millis = Millis::secs(30);
 /// Time after which a list is read again, in case a push was lost.
-const READ_AGAIN: Millis = Millis::secs(300);
+const REFRESH_INTERVAL: Millis = Millis::secs(300);
 /// Time after which something refused is tried again.
-const RETRY: Millis = Millis::secs(30);
+const RETRY_BACKOFF: Millis = Millis::secs(30);
 /// Time after which a disabled instance that has just been mirrored is compared again.
-const SECOND_LOOK: Millis = Millis(10);
+const RECHECK_DELAY: Millis = Millis(10);
 
 #[derive(Debug, Default)]
 pub(crate) struct Import {
@@ -102,7 +102,7 @@ impl Import {
             self.listed_before.extend(former.foreign.into_keys());
         }
         // The hash spreads the reads of all services over a minute.
-        self.read_at = now + READ_AGAIN - Millis(service.stable_hash() % 60_000);
+        self.read_at = now + REFRESH_INTERVAL - Millis(service.stable_hash() % 60_000);
         self.is_overtaken = true;
     }
 
@@ -122,7 +122,7 @@ impl Import {
                     by_nacos: true,
                     reason,
                 }];
-                self.read_at = now + RETRY;
+                self.read_at = now + RETRY_BACKOFF;
             }
             Ok(_) | Err(Failure::Unavailable(_)) => {}
         }
@@ -253,7 +253,8 @@ impl Import {
         );
         // An override that has outlived its row shows only once the row is written.
         let is_disabled = |write: &MirrorWrite| matches!(write, MirrorWrite::Put(it) if !it.enabled);
-        let second_look = found.writes.iter().any(is_disabled).then_some(now + SECOND_LOOK);
+        let has_disabled = found.writes.iter().any(is_disabled);
+        let second_look = has_disabled.then_some(now + RECHECK_DELAY);
         member
             .registry()
             .write_mirrored(service, found.writes, Cause::Mirrored, turn);
@@ -272,7 +273,7 @@ impl Import {
             self.read_at = self.read_at.min(warm_at);
         }
         if !self.refused.is_empty() {
-            self.read_at = self.read_at.min(now + RETRY);
+            self.read_at = self.read_at.min(now + RETRY_BACKOFF);
         }
         let hidden = "it has moved to Rollcall and left again. It is mirrored if it stays healthy at Nacos for its heartbeat timeout";
         self.unequal

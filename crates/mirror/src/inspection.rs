@@ -7,9 +7,9 @@ use rollcall_core::{Instance, Millis, RowKey};
 use crate::message::Failure;
 
 /// Shortest time between two requests.
-const PAUSE: Millis = Millis::secs(1);
+const REQUEST_INTERVAL: Millis = Millis::secs(1);
 /// Pause after a failure.
-const RETRY: Millis = Millis::secs(5);
+const RETRY_BACKOFF: Millis = Millis::secs(5);
 
 #[derive(Debug, Default)]
 pub(crate) struct Inspection {
@@ -56,7 +56,7 @@ impl Inspection {
         let is_due = self.due().is_some_and(|due| due <= now);
         if is_due {
             self.due = None;
-            self.not_before = now + PAUSE;
+            self.not_before = now + REQUEST_INTERVAL;
             self.asked = Some(now);
             self.is_overtaken = false;
         }
@@ -82,7 +82,7 @@ impl Inspection {
             }
             Err(Failure::Refused(reason) | Failure::Unavailable(reason)) => {
                 self.failure = Some(reason);
-                self.not_before = now + RETRY;
+                self.not_before = now + RETRY_BACKOFF;
                 self.renew();
             }
         }

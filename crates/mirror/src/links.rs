@@ -16,7 +16,7 @@ const WINDOW: usize = 16;
 /// Pause before a reconnect. It doubles with each failure, three times.
 const RECONNECT: Millis = Millis(250);
 /// Pause of a link after a request that Nacos could not serve.
-const PAUSE: Millis = Millis::secs(1);
+const RETRY_BACKOFF: Millis = Millis::secs(1);
 /// Time without a served request after which subscriptions move to the next node.
 const RESPONSE_TIMEOUT: Millis = Millis::secs(10);
 
@@ -265,7 +265,7 @@ impl Links {
             link.failure = None;
             return;
         };
-        link.paused_until = now + PAUSE;
+        link.paused_until = now + RETRY_BACKOFF;
         if link.fail(reason.clone(), now) >= RESPONSE_TIMEOUT
             && link.purpose == Purpose::Import
             && self.n_nodes > 1

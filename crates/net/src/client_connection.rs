@@ -24,7 +24,7 @@ use crate::tls::handshake::Protection;
 /// Longest time that a unary request waits for the first message of the stream on its connection.
 ///
 /// Clients send the set-up and the first request without a pause, and different tasks handle the two.
-const SETUP_WAIT: Duration = Duration::from_millis(500);
+const SETUP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// One TCP connection. The stream and all requests on it share this.
 #[derive(Debug)]
@@ -252,7 +252,7 @@ impl Transport {
         if let Some(established) = self.established() {
             return Some(established);
         }
-        let _ = tokio::time::timeout(SETUP_WAIT, changed).await;
+        let _ = tokio::time::timeout(SETUP_TIMEOUT, changed).await;
         self.established()
     }
 
@@ -339,7 +339,7 @@ mod tests {
     async fn a_call_without_a_stream_does_not_wait() {
         let started = tokio::time::Instant::now();
         assert_eq!(transport().wait_established().await, None);
-        assert!(started.elapsed() < SETUP_WAIT);
+        assert!(started.elapsed() < SETUP_TIMEOUT);
     }
 
     #[tokio::test]

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use rollcall_core::Millis;
 
 /// Shortest time between two warnings.
-const PAUSE: Millis = Millis::secs(10);
+const WARNING_INTERVAL: Millis = Millis::secs(10);
 
 /// The pause after a warning of one kind.
 #[derive(Debug, Default)]
@@ -16,7 +16,7 @@ pub struct LogPause {
 impl LogPause {
     /// True when a warning may be written now. Then the next pause begins.
     pub fn is_over(&self, now: Millis) -> bool {
-        let claim = |until| (now.0 >= until).then_some((now + PAUSE).0);
+        let claim = |until| (now.0 >= until).then_some((now + WARNING_INTERVAL).0);
         self.until
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, claim)
             .is_ok()

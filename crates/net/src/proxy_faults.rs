@@ -13,7 +13,7 @@ use crate::client_connection::Transport;
 use crate::log_pause::LogPause;
 
 /// Time for which a fault is reported.
-const LIFE: Millis = Millis::secs(5 * 60);
+const FAULT_TTL: Millis = Millis::secs(5 * 60);
 /// Number of faults that count as repeated. No more are kept of one address, so that it cannot hide others.
 const REPEATED: usize = 3;
 /// Largest number of faults of one kind that are kept.
@@ -122,7 +122,7 @@ impl RecentFaults {
     /// `None` without a recent fault. `now` is monotonic.
     pub fn summary(&self, now: Millis) -> Option<FaultSummary> {
         let all = self.0.lock();
-        let recent = || all.iter().filter(|fault| now.since(fault.time) < LIFE);
+        let recent = || all.iter().filter(|fault| now.since(fault.time) < FAULT_TTL);
         let named = recent().max_by_key(|fault| fault.is_trusted)?;
         let has_several = recent().any(|fault| fault.from != named.from);
         let others = if has_several { ", among others" } else { "" };
@@ -162,6 +162,6 @@ mod tests {
             faults.summary(Millis(1)).unwrap().message,
             "10.0.0.5, among others: why"
         );
-        assert_eq!(faults.summary(LIFE), None);
+        assert_eq!(faults.summary(FAULT_TTL), None);
     }
 }

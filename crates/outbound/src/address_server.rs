@@ -17,7 +17,7 @@ use crate::error::RequestError;
 use crate::http_client::HttpClient;
 
 /// Longest wait for an answer.
-const ANSWER_LIMIT: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Why an address server cannot be asked at all.
 #[derive(Debug, thiserror::Error)]
@@ -89,7 +89,7 @@ impl AddressServer {
             .map_err(|error| SetupError::Url(url.to_owned(), error))?;
         Ok(AddressServer {
             url: url.to_owned(),
-            client: HttpClient::with_tls(tls, 2 * ANSWER_LIMIT)?, // `ask` gives up first.
+            client: HttpClient::with_tls(tls, 2 * RESPONSE_TIMEOUT)?, // `ask` gives up first.
         })
     }
 
@@ -105,8 +105,8 @@ impl AddressServer {
     #[inline(never)]
     pub fn ask(&self) -> BoxFuture<'_, Result<String, AskError>> {
         Box::pin(async move {
-            let late = || self.failed(format!("no answer within {} s", ANSWER_LIMIT.as_secs()));
-            let answer = timeout(ANSWER_LIMIT, self.answer()).await;
+            let late = || self.failed(format!("no answer within {} s", RESPONSE_TIMEOUT.as_secs()));
+            let answer = timeout(RESPONSE_TIMEOUT, self.answer()).await;
             answer.unwrap_or_else(|_| Err(late()))
         })
     }

@@ -28,7 +28,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 pub(crate) const UNTRUSTED: [&str; 2] = ["UnknownIssuer", "CaUsedAsEndEntity"];
 
 /// Longest time to set up a TCP connection.
-const CONNECT_LIMIT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Sends requests. Follows no redirect and uses no proxy. Clones are cheap.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ fn secure(config: ClientConfig) -> Secure {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
-    tcp.set_connect_timeout(Some(CONNECT_LIMIT));
+    tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
     let connector = HttpsConnectorBuilder::new().with_tls_config(config).https_only();
     legacy::Client::builder(TokioExecutor::new()).build(connector.enable_http1().wrap_connector(tcp))
 }
@@ -71,7 +71,7 @@ impl HttpClient {
         let clear = Client::builder()
             .no_proxy()
             .redirect(redirect::Policy::none())
-            .connect_timeout(limit.min(CONNECT_LIMIT))
+            .connect_timeout(limit.min(CONNECT_TIMEOUT))
             .read_timeout(limit);
         Ok(HttpClient {
             clear: clear.build()?,

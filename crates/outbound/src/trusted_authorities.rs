@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 /// Time after which the certificates are read again.
-const LIFE: Duration = Duration::from_secs(60);
+const CACHE_TTL: Duration = Duration::from_secs(60);
 
 /// Reads CA certificates when they are needed, and follows changes of their files.
 pub struct TrustedAuthorities {
@@ -53,7 +53,7 @@ impl TrustedAuthorities {
     /// What is wrong with the file.
     pub async fn config(&self) -> Result<Arc<ClientConfig>, TlsError> {
         let mut read = self.read.lock().await;
-        if let Some((_, config)) = read.as_ref().filter(|(time, _)| time.elapsed() < LIFE) {
+        if let Some((_, config)) = read.as_ref().filter(|(time, _)| time.elapsed() < CACHE_TTL) {
             return Ok(config.clone());
         }
         let tls = self.tls.clone();

@@ -21,7 +21,7 @@ use crate::start_error::StartError;
 /// Largest number of free main ports that are tried, until one has a free gRPC port above it.
 const MAX_ATTEMPTS: u32 = 200;
 /// Time between two looks at whether the node serves.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The sockets and the network of a process.
 pub struct Sockets<L, P = L> {
@@ -148,7 +148,7 @@ pub(crate) fn print_when_ready(config: &Config, exec: Executor) {
     }
     tokio::spawn(async move {
         while !exec.node().is_ready() {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         if let Err(error) = writeln!(io::stdout(), "{line}") {
             warn!(%error, "cannot print the ports");

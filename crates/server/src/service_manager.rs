@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 /// Time between two looks at the node.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What the service manager can know of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -51,7 +51,7 @@ pub fn report(exec: Executor, stop: CancellationToken) {
             if let Err(error) = reports.send(phase, exec.now().mono, node.last_tick()) {
                 warn!(%error, "cannot reach the service manager (NOTIFY_SOCKET)");
             }
-            thread::sleep(LOOK);
+            thread::sleep(POLL_INTERVAL);
         }
     };
     thread::spawn(|| SUPERVISOR.blocking_job("the service manager", reporting));

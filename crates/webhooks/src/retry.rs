@@ -3,7 +3,7 @@
 use rollcall_core::Millis;
 
 use crate::definition::Definition;
-use crate::verdict::MAX_WAIT;
+use crate::verdict::MAX_REQUESTED_DELAY;
 
 /// The pauses after failures in a row, as multiples of the first one. The last one repeats.
 const FACTORS: [u64; 4] = [1, 6, 24, 120];
@@ -29,7 +29,7 @@ pub fn is_over(not_before: Millis, (first, n_failures): (Millis, u32), wall: Mil
         0 => CHAT_GAP,
         _ => {
             let pause = backoff(first, n_failures, 0);
-            MAX_WAIT.max(pause + Millis(pause.0 / 5))
+            MAX_REQUESTED_DELAY.max(pause + Millis(pause.0 / 5))
         }
     };
     not_before <= wall || not_before > wall + longest

@@ -13,7 +13,7 @@ use crate::state::{Reported, State, Subject};
 /// A subject that never comes to rest is due after so many quiet times.
 const MAX_QUIET_TIMES: u64 = 6;
 /// Time for which a service without instances is remembered, so that its return is a recovery.
-const GONE_LIFE: Millis = Millis::secs(7 * 24 * 3600);
+const GONE_TTL: Millis = Millis::secs(7 * 24 * 3600);
 /// Largest number of such services.
 const MAX_GONE: usize = 32_768;
 
@@ -144,7 +144,7 @@ impl Tracker {
         });
         self.open.shrink_to(4 * self.open.len() + 64);
         gone.sort_unstable();
-        let n_old = gone.partition_point(|(time, _)| *time < now.cutoff(GONE_LIFE));
+        let n_old = gone.partition_point(|(time, _)| *time < now.cutoff(GONE_TTL));
         gone.truncate(n_old.max(gone.len().saturating_sub(MAX_GONE)));
         due.extend(gone.into_iter().map(|(_, subject)| (Due::Forget, subject)));
         due.sort_unstable();

@@ -9,7 +9,7 @@ use crate::definition::Definition;
 use crate::warnings::of_format;
 
 /// Longest wait that a receiver can ask for.
-pub(crate) const MAX_WAIT: Millis = Millis::secs(3600);
+pub(crate) const MAX_REQUESTED_DELAY: Millis = Millis::secs(3600);
 /// Largest part of a text of the receiver that is kept, in characters.
 const MAX_TEXT: usize = 200;
 /// The statuses that are about the content of a request, not about the receiver.
@@ -79,7 +79,7 @@ impl Verdict {
         let wait = match (status, advice, asked, topic) {
             (410, ..) => return Verdict::Gone { reason },
             (_, Some(advice), ..) => return Verdict::failed(format!("{reason}; {}", advice.message)),
-            (_, _, Some(wait), _) | (.., Some(Topic::Rate(wait))) => wait.min(MAX_WAIT),
+            (_, _, Some(wait), _) | (.., Some(Topic::Rate(wait))) => wait.min(MAX_REQUESTED_DELAY),
             (.., Some(Topic::Message)) => {
                 return Verdict::Refused {
                     reason,

@@ -26,7 +26,7 @@ use tracing::warn;
 use crate::grpc::message;
 
 /// Time after which a waiting message is tried again.
-const ROOM_AGAIN: Duration = Duration::from_millis(20);
+const SEND_RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Largest message that official clients in Java and Go read, unless they are configured otherwise.
 const MESSAGE_OF_JAVA_AND_GO: usize = 10 << 20;
@@ -120,7 +120,7 @@ impl Down {
             if self.connection.has_room(message.size()) {
                 return Poll::Ready(Some(message));
             }
-            self.waiting = Some((message, Box::pin(tokio::time::sleep(ROOM_AGAIN))));
+            self.waiting = Some((message, Box::pin(tokio::time::sleep(SEND_RETRY_INTERVAL))));
         }
     }
 }

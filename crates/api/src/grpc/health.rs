@@ -28,7 +28,7 @@ pub(crate) const PATHS: &str = "/grpc.health.v1.Health/";
 /// Largest request, in bytes.
 const REQUEST_LIMIT: usize = 4 << 10;
 /// Time between two looks at the node, while somebody watches.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The names for which callers may ask.
 const SERVICES: [&str; 5] = ["", "Request", "BiRequestStream", "readiness", "liveness"];
 
@@ -135,7 +135,7 @@ impl Health {
 
 async fn follow(exec: Executor, watched: Weak<watch::Sender<Availability>>) {
     loop {
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let Some(state) = watched.upgrade() else { return };
         update(&state, Availability::of(exec.node()));
     }

@@ -34,7 +34,7 @@ pub use rollcall_domain::audit_entry::{Changed, Entry, Verdict, short};
 /// Largest number of entries that wait for the thread.
 const QUEUE: usize = 1_024;
 /// Longest time for which an answer waits for its entry.
-const WAIT: Duration = Duration::from_millis(250);
+const WRITE_TIMEOUT: Duration = Duration::from_millis(250);
 /// Time between two syncs of the files.
 const SYNC: Millis = Millis(1_000);
 /// Time for which repetitions of a login or a refusal are counted.
@@ -174,7 +174,7 @@ impl Audit {
             .as_ref()
             .is_some_and(|jobs| jobs.try_send(Job::Flush(done)).is_ok())
         {
-            let _ = tokio::time::timeout(4 * WAIT, wait).await;
+            let _ = tokio::time::timeout(4 * WRITE_TIMEOUT, wait).await;
         }
     }
 
@@ -223,7 +223,7 @@ impl Begun<'_> {
         let (written, wait) = oneshot::channel();
         (self.entry.verdict, self.written) = (verdict, Some(written));
         drop(self);
-        let _ = tokio::time::timeout(WAIT, wait).await;
+        let _ = tokio::time::timeout(WRITE_TIMEOUT, wait).await;
     }
 }
 

@@ -25,7 +25,7 @@ use crate::auth::external_names::taken;
 use crate::auth::ldap_passwords::LdapPasswords;
 
 /// Longest wait for the writes of other logins.
-const WAIT: Duration = Duration::from_secs(5);
+const WRITE_QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A user who has just proven who they are.
 pub(super) fn logged_in(user: &User) -> Identity {
@@ -147,7 +147,7 @@ impl Users {
         let plan = || self.plan_link(provider, profile, keeps_groups());
         let first = plan()?;
         if first.command.is_some() {
-            let written = match timeout(WAIT, self.providers.linking.lock()).await {
+            let written = match timeout(WRITE_QUEUE_TIMEOUT, self.providers.linking.lock()).await {
                 Ok(_turn) => self.write_link(plan()?, profile, from, audit).await,
                 Err(_) => Err(not_stored("too many wait")),
             };

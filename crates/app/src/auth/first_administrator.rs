@@ -12,7 +12,7 @@ use crate::auth::{Users, random_text};
 /// Name of the first administrator, as in Nacos.
 pub const FIRST_ADMINISTRATOR: &str = "nacos";
 /// Time for which the secret for the first administrator is valid.
-const SETUP_LIFE: Millis = Millis::secs(24 * 3600);
+const SETUP_TTL: Millis = Millis::secs(24 * 3600);
 
 impl Users {
     /// Creates the first administrator, with a random password if none is given. Also returns the password.
@@ -63,7 +63,7 @@ impl Users {
             );
             let _ = self
                 .setup_secret
-                .set((OperatorToken::new(secret), self.exec.now().mono + SETUP_LIFE));
+                .set((OperatorToken::new(secret), self.exec.now().mono + SETUP_TTL));
         }
         Ok(())
     }

@@ -14,7 +14,7 @@ use crate::audit::Audit;
 use crate::auth::Users;
 use crate::auth::copies::Copies;
 use crate::auth::directory::{Directory, Rows, version};
-use crate::leader_wait::{LEADER, RETRY};
+use crate::leader_wait::{LEADER, RETRY_INTERVAL};
 
 /// Time between two looks at the store while the node serves.
 const PERIOD: Duration = Duration::from_millis(400);
@@ -108,7 +108,12 @@ impl Users {
                     self.trust();
                 }
             }
-            sleep(if is_caught_up || is_late { PERIOD } else { RETRY }).await;
+            sleep(if is_caught_up || is_late {
+                PERIOD
+            } else {
+                RETRY_INTERVAL
+            })
+            .await;
             let before = std::mem::replace(&mut looked, self.exec.now().earliest());
             let accounts = self.directory().accounts.clone();
             if accounts

@@ -25,7 +25,7 @@ const COST: u32 = 10;
 /// Number of results that a node remembers.
 const REMEMBERED: usize = 4_096;
 /// Longest wait for a thread. Clients give up after 3 s.
-const WAIT: Duration = Duration::from_millis(2_500);
+const QUEUE_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// Checks passwords.
 pub(super) struct Passwords {
@@ -104,7 +104,7 @@ impl Passwords {
         hash: Option<Secret>,
         from: IpAddr,
     ) -> Option<bool> {
-        let until = Instant::now() + WAIT;
+        let until = Instant::now() + QUEUE_TIMEOUT;
         let turn = timeout_at(until, self.queues.wait(from)).await.ok()?;
         if self.delays.is_delayed(user, from, self.clock.now().mono) {
             return None;

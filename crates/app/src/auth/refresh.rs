@@ -20,7 +20,7 @@ use crate::auth::login::LoginError;
 
 const OF_USER: &str = "refresh token of ";
 /// The life of a refresh token, in seconds. Using it does not prolong it.
-const LIFE: u64 = 30 * 86_400;
+const TTL_SECONDS: u64 = 30 * 86_400;
 
 impl Users {
     /// As [`Users::log_in`], with a refresh token for a local user. Others must show their provider that they still exist.
@@ -41,7 +41,7 @@ impl Users {
                 let token = self.new_token(name.clone(), since).await?;
                 let claims = Claims {
                     sub: format_smolstr!("{OF_USER}{name}"),
-                    exp: self.issue_time().0 / 1_000 + LIFE,
+                    exp: self.issue_time().0 / 1_000 + TTL_SECONDS,
                     since: Some(since),
                     id: self.password_mark(&name),
                 };

@@ -39,7 +39,7 @@ const FLUSH: Duration = Duration::from_millis(500);
 /// Time between two syncs.
 const SYNC: Millis = Millis(1_000);
 /// Least time between two warnings.
-const WARNING_PAUSE: Millis = Millis::secs(60);
+const WARNING_INTERVAL: Millis = Millis::secs(60);
 
 /// `access_summary.rs` relies on `time` being the first field, and `micros` the last.
 #[derive(Serialize)]
@@ -278,7 +278,7 @@ fn write_lines(writer: &Weak<Writer>) {
         if let Err(error) = result
             && now >= next_warning
         {
-            next_warning = now + WARNING_PAUSE;
+            next_warning = now + WARNING_INTERVAL;
             warn!(%error, "cannot write the access log");
         }
     }

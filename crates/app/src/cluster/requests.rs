@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use crate::application::Application;
 
 /// Longest wait for an answer of another member.
-const WAIT: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Asks all other serving members. Leaves out members that do not answer in time.
 pub async fn ask_others<T: DeserializeOwned>(app: &Application, question: &Question<'_>) -> Vec<T> {
@@ -21,7 +21,7 @@ pub async fn ask_others<T: DeserializeOwned>(app: &Application, question: &Quest
     let members = exec.node().reports.members(exec.now()).into_iter();
     let others = members.filter(|member| member.ready && !member.is_self);
     let others: Vec<_> = others.map(|member| member.address).collect();
-    let answers = Asker::of_member(peers.clone(), WAIT)
+    let answers = Asker::of_member(peers.clone(), RESPONSE_TIMEOUT)
         .ask_all(&others, question)
         .await;
     answers.into_iter().filter_map(Result::ok).collect()

@@ -27,7 +27,7 @@ const PIECES: usize = 4;
 /// Size of a piece, in bytes.
 const PIECE: usize = 64 << 10;
 /// Longest time for an export. Meanwhile the store cannot use the disk space of removed texts again.
-const LIMIT: Duration = Duration::from_secs(600);
+const EXPORT_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The releases to export.
 pub type Chosen = Vec<(ConfigurationKey, Arc<Release>)>;
@@ -61,7 +61,7 @@ fn stream(
         let pieces = Pieces {
             sender: sender.clone(),
             piece: Vec::with_capacity(PIECE),
-            deadline: Instant::now() + LIMIT,
+            deadline: Instant::now() + EXPORT_TIMEOUT,
         };
         let written = contents
             .read(move |rows| write(rows, &chosen, is_old, pieces))
@@ -181,7 +181,9 @@ impl Write for Pieces {
         }
         match Handle::current().block_on(timeout_at(self.deadline, self.sender.send(Ok(piece.into())))) {
             Ok(sent) => sent.map_err(|_| io::Error::other("the reader has gone")),
-            Err(_) => Err(io::Error::other(format!("the reader needs more than {LIMIT:?}"))),
+            Err(_) => Err(io::Error::other(format!(
+                "the reader needs more than {EXPORT_TIMEOUT:?}"
+            ))),
         }
     }
 }

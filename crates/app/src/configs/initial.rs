@@ -22,7 +22,7 @@ use super::Refusal;
 use super::batch::BatchEdit;
 use super::delivery_warnings::of_near_miss;
 use crate::application::Application;
-use crate::leader_wait::RETRY;
+use crate::leader_wait::RETRY_INTERVAL;
 
 /// The author in the history.
 const AUTHOR: &str = "initial_configurations";
@@ -64,7 +64,7 @@ pub(crate) async fn publish(app: &Application) -> Result<(), InitialError> {
             Ok(false) => write(app, &batch).await,
             // There is no quorum yet, or the disk hangs. The store reports both by itself.
             Err(_) => {
-                sleep(RETRY).await;
+                sleep(RETRY_INTERVAL).await;
                 continue;
             }
         };
@@ -76,7 +76,7 @@ pub(crate) async fn publish(app: &Application) -> Result<(), InitialError> {
             Err(Refusal::Store(error)) if error.is_retryable() => {}
             Err(refusal) => return Err(InitialError::Refused(refusal)),
         }
-        sleep(RETRY).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 

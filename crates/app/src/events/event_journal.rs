@@ -21,15 +21,15 @@ use crate::events::encoded_events::EncodedEvents;
 pub const MAX_STREAMS: usize = 256;
 /// Time from the first event in the queue until it is taken. Its pushes go out before streams and webhooks need the
 /// processors, and further writes in this time wake nobody.
-const INTAKE_PAUSE: Duration = Duration::from_millis(10);
+const INTAKE_DELAY: Duration = Duration::from_millis(10);
 /// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
 const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 /// Shortest time between two wake-ups of the streams. Each costs every stream a system call, whatever the number of events.
-const STREAM_PAUSE: Millis = Millis(100);
+const STREAM_INTERVAL: Millis = Millis(100);
 /// Number of events that wake the streams at once, long before the live feed drops any.
 const STREAM_BACKLOG: u64 = 100;
 /// Shortest time between two writes of the files.
-const WRITE_PAUSE: Duration = Duration::from_millis(100);
+const WRITE_INTERVAL: Duration = Duration::from_millis(100);
 /// Longest wait for the last write.
 const LAST_WRITE: Duration = Duration::from_secs(2);
 
@@ -58,7 +58,7 @@ impl StreamNews {
     /// Passes on the news if they are due. Returns true when some must wait.
     fn offer(&self, news @ (head, is_leaving): (u64, bool), now: Millis) -> bool {
         let (mut told_at, told) = (self.told_at.lock(), *self.told.borrow());
-        let is_due = told_at.is_none_or(|at| now >= at + STREAM_PAUSE)
+        let is_due = told_at.is_none_or(|at| now >= at + STREAM_INTERVAL)
             || head >= told.0 + STREAM_BACKLOG
             || is_leaving;
         if is_due && news != told {
@@ -127,12 +127,12 @@ impl EventJournal {
                 false => INTAKE_LIMITS.1,
             };
             if recorded.wait(limit) {
-                std::thread::sleep(INTAKE_PAUSE);
+                std::thread::sleep(INTAKE_DELAY);
             }
         })?;
         self.repeat("writing events", move |events| {
             events.journal.write(events.now());
-            std::thread::sleep(WRITE_PAUSE);
+            std::thread::sleep(WRITE_INTERVAL);
             to_write.wait(INTAKE_LIMITS.1);
         })
     }
@@ -211,7 +211,7 @@ impl EventJournal {
         self.news.subscribe()
     }
 
-    /// As [`EventJournal::subscribe`], but only about once in [`STREAM_PAUSE`] while few events come.
+    /// As [`EventJournal::subscribe`], but only about once in [`STREAM_INTERVAL`] while few events come.
     pub(crate) fn subscribe_stream(&self) -> watch::Receiver<(u64, bool)> {
         self.stream_news.told.subscribe()
     }

@@ -24,9 +24,9 @@ const CAPACITY: usize = 2_048;
 /// Largest number of refusals in the answer of a member.
 const SENT_MAX: usize = 200;
 /// Time for which a refusal is shown.
-const LIFE: Millis = Millis::secs(24 * 3600);
+const REFUSAL_TTL: Millis = Millis::secs(24 * 3600);
 /// A refusal after so long a pause is counted as the first one.
-const PAUSE: Millis = Millis::secs(60);
+const COUNT_TTL: Millis = Millis::secs(60);
 /// Longest full name of a service whose refusals are kept, in bytes. No valid name is longer.
 const NAME_MAX: usize = 1_024;
 /// Longest address and longest reason that are kept, in bytes.
@@ -127,7 +127,7 @@ impl Refusals {
         let former = self
             .kept
             .get(&key)
-            .filter(|former| now.since(former.last) < PAUSE);
+            .filter(|former| now.since(former.last) < COUNT_TTL);
         let has_account = matches!(refused.identity, Identity::User(..) | Identity::Machine(..));
         let series = Series {
             account: has_account.then(|| cut(&refused.identity.to_string())),
@@ -147,7 +147,7 @@ impl Refusals {
     pub(crate) fn find(&self, exec: &Executor, filter: &SubjectFilter, scope: &Scope) -> Vec<RefusalInfo> {
         let now = exec.now();
         let is_meant = |(key, series): &(Key, Series)| {
-            now.mono.since(series.last) <= LIFE && key.matches(filter) && scope.shows(&key.service)
+            now.mono.since(series.last) <= REFUSAL_TTL && key.matches(filter) && scope.shows(&key.service)
         };
         let mut found: Vec<_> = self.kept.iter().filter(is_meant).collect();
         found.cold_sort_by_key(|(_, series)| Reverse(series.last));
@@ -227,7 +227,7 @@ mod tests {
         }
         assert!(refusals.kept.len() <= CAPACITY);
         assert_eq!(of_orders(), Some((Millis(1), 3 * CAPACITY as u32, TEXT_MAX)));
-        refuse("orders", Millis(1) + PAUSE);
-        assert_eq!(of_orders(), Some((Millis(1) + PAUSE, 1, TEXT_MAX)));
+        refuse("orders", Millis(1) + COUNT_TTL);
+        assert_eq!(of_orders(), Some((Millis(1) + COUNT_TTL, 1, TEXT_MAX)));
     }
 }

@@ -19,7 +19,7 @@ use crate::events::event_journal::EventJournal;
 use crate::naming::rows::has_instances;
 
 /// Time for which a loss is a problem, in the unit of events.
-const LIFE: u64 = (24 * 3_600_000) << 16;
+const LOSS_TTL: u64 = (24 * 3_600_000) << 16;
 /// An event may reach the journal so long after its time.
 const LATE: u64 = 15_000 << 16;
 /// Largest number of losses that are kept. The newest stay.
@@ -43,7 +43,7 @@ impl LostServices {
     pub(crate) fn all(&self, registry: &Registry, journal: &EventJournal) -> Vec<(ServiceKey, Time)> {
         let mut known = self.0.lock();
         let (now, horizon) = (journal.now(), journal.horizon());
-        let oldest = now.saturating_sub(LIFE);
+        let oldest = now.saturating_sub(LOSS_TTL);
         let from = std::mem::replace(&mut known.searched_until, now)
             .min(now)
             .saturating_sub(LATE);

@@ -12,7 +12,7 @@ use crate::persistent_instances;
 use crate::sender::Sender;
 
 /// Longest wait for the answer to a write. Normally the node answers much sooner.
-const WRITE_LIMIT: Duration = Duration::from_secs(5);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a write is not acknowledged.
 #[derive(Debug, thiserror::Error)]
@@ -134,7 +134,7 @@ async fn ask(
     if let Ok((result, _)) = answer.try_recv() {
         return Ok(result?); // Saves the timer.
     }
-    let Ok(Ok((result, _))) = tokio::time::timeout(WRITE_LIMIT, answer).await else {
+    let Ok(Ok((result, _))) = tokio::time::timeout(WRITE_TIMEOUT, answer).await else {
         exec.forget(correlation_id);
         return Err(RegistrationError::Unanswered);
     };

@@ -20,7 +20,7 @@ const FEW: usize = 2_000;
 const LIFE_EACH: Duration = Duration::from_micros(50);
 
 /// Longest time for which a result is shared.
-const LONGEST_LIFE: Duration = Duration::from_secs(5);
+const MAX_TTL: Duration = Duration::from_secs(5);
 
 /// The latest results of one kind of scan.
 pub(crate) struct SharedResults<T>(Mutex<Vec<Entry<T>>>);
@@ -76,7 +76,7 @@ impl<T: Clone> SharedResults<T> {
         entries.push(Entry {
             scope: scope.clone(),
             namespace: namespace.map(str::to_owned),
-            until: now + life.min(LONGEST_LIFE),
+            until: now + life.min(MAX_TTL),
             result: result.clone(),
         });
         result
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(get(Scope::Everything, Some("dev"), many).await, 2);
         assert_eq!(get(Scope::Everything, None, many).await, 0);
         assert_eq!(get(Scope::Everything, None, FEW - 1).await, 3);
-        advance(LONGEST_LIFE).await;
+        advance(MAX_TTL).await;
         assert_eq!(get(Scope::Everything, None, many).await, 4);
     }
 }

@@ -12,7 +12,7 @@ use rollcall_node::rights::Identity;
 /// Largest number of pairs of a configuration and a caller that are kept.
 const CAPACITY: usize = 1_024;
 /// Time for which a refusal is a problem. The alert `RollcallSecretsRefused` has the same.
-const LIFE: Millis = Millis::secs(15 * 60);
+const PROBLEM_TTL: Millis = Millis::secs(15 * 60);
 
 /// The refusals of one caller. Times are monotonic.
 #[derive(Clone, Copy)]
@@ -24,7 +24,7 @@ struct Series {
 
 impl Series {
     fn is_recent(self, now: Now) -> bool {
-        now.mono.since(self.last) < LIFE
+        now.mono.since(self.last) < PROBLEM_TTL
     }
 }
 

@@ -14,9 +14,9 @@ use crate::application::Application;
 use crate::leadership::{Reads, while_leader};
 
 /// Time after which a proposal closes by itself.
-pub(super) const LIFE: Millis = Millis(14 * 86_400_000);
+pub(super) const OPEN_TTL: Millis = Millis(14 * 86_400_000);
 /// Time for which a closed proposal stays.
-pub(super) const CLOSED_LIFE: Millis = Millis(7 * 86_400_000);
+pub(super) const CLOSED_TTL: Millis = Millis(7 * 86_400_000);
 /// Time between two looks for old proposals.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -43,7 +43,7 @@ async fn watch(app: &Application) -> Infallible {
 async fn expire(app: &Application) -> Result<(), StoreError> {
     let now = app.executor().now();
     for (id, open) in app.proposals().open.all() {
-        if open.created < (now.earliest() - LIFE).0 {
+        if open.created < (now.earliest() - OPEN_TTL).0 {
             let closing = Closing {
                 id,
                 by: Author::default(),
@@ -56,7 +56,7 @@ async fn expire(app: &Application) -> Result<(), StoreError> {
         }
     }
     let mut old = app.proposals().closed.all();
-    old.retain(|_, closed| closed.closing.time < (now.earliest() - CLOSED_LIFE).0);
+    old.retain(|_, closed| closed.closing.time < (now.earliest() - CLOSED_TTL).0);
     if !old.is_empty() {
         app.store()
             .execute(closed::Command::Forget(old.into_keys().collect()))

@@ -13,7 +13,7 @@ use rollcall_consensus::parts::proposals::closed::{ClosedProposal, Ending};
 use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::configs::rule_refusal::Listeners;
 
-use super::expiry::{CLOSED_LIFE, LIFE};
+use super::expiry::{CLOSED_TTL, OPEN_TTL};
 use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::api_values::{key_of, name_of, namespace_id};
@@ -120,8 +120,8 @@ impl Proposals<'_> {
             author: proposal.author.user.clone().unwrap_or_default().into(),
             created: Time(proposal.created),
             expires: Time(match &closed {
-                Some(end) => end.time.0.saturating_add(CLOSED_LIFE.0),
-                None => proposal.created.saturating_add(LIFE.0),
+                Some(end) => end.time.0.saturating_add(CLOSED_TTL.0),
+                None => proposal.created.saturating_add(OPEN_TTL.0),
             }),
             base_version: U64(proposal.base),
             outdated: releases.formal().map_or(0, |formal| formal.version) != proposal.base,

@@ -32,11 +32,11 @@ const TICK: Duration = Duration::from_millis(50);
 /// Time between two questions for traces.
 const TRACE_POLL_INTERVAL: Duration = Duration::from_millis(150);
 /// Pause after a failure.
-const PAUSE: Duration = Duration::from_millis(250);
+const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 /// Time between two looks for old rollouts.
 const CLEANING: Duration = Duration::from_secs(3600);
 /// Time for which a rollout stays after its end.
-const LIFE: Millis = Millis(7 * 86_400_000);
+const ENDED_TTL: Millis = Millis(7 * 86_400_000);
 /// An event may arrive so many milliseconds after its time.
 const LATENESS: u64 = 10_000;
 
@@ -55,7 +55,7 @@ async fn drive_all(app: &Application) -> Infallible {
     let rollouts = app.rollouts();
     let mut drivers = FuturesUnordered::new();
     loop {
-        let oldest = Time(app.executor().now().cutoff(LIFE).0);
+        let oldest = Time(app.executor().now().cutoff(ENDED_TTL).0);
         for stored in rollouts.all() {
             if stored.rollout.state.has_ended() && stored.rollout.changed >= oldest {
                 continue;
@@ -100,7 +100,7 @@ impl Driver {
                 () = self.decide() => {}
             }
         } else if !transition::forget(&self.app, &stored).await.unwrap_or(false) {
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
         self.id
     }
@@ -167,10 +167,10 @@ impl Driver {
             {
                 debug!(configuration = %self.key, %error, "a rollout changes later");
                 app.rollouts().counts.failures.add();
-                sleep(PAUSE).await;
+                sleep(RETRY_BACKOFF).await;
             }
             tokio::select! {
-                () = sleep(if position.is_some() { TICK } else { PAUSE }) => {}
+                () = sleep(if position.is_some() { TICK } else { RETRY_BACKOFF }) => {}
                 Ok(()) = news.changed(), if position.is_some() => {}
             }
         }

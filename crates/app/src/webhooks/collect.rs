@@ -30,7 +30,7 @@ const BATCHES: (usize, usize) = (100, 1000);
 /// Longest time between two rounds that look at all services. They find the reported states that are to be forgotten.
 const WHOLE_ROUNDS: Millis = Millis::secs(600);
 /// Pause after a failure of the store.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
 /// Why a round has broken off.
 #[derive(Debug, thiserror::Error)]
@@ -84,7 +84,7 @@ async fn collect(app: &Application) -> Infallible {
                 if !std::mem::replace(&mut has_warned, true) {
                     warn!(%error, "events for webhooks cannot be queued");
                 }
-                sleep(PAUSE).await;
+                sleep(RETRY_BACKOFF).await;
             }
             Err(error) => debug!(%error, "events for webhooks are queued later"),
         }

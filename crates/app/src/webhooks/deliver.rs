@@ -25,7 +25,7 @@ use tracing::{debug, info, warn};
 
 use crate::application::Application;
 use crate::documents::decode;
-use crate::leader_wait::RETRY;
+use crate::leader_wait::RETRY_INTERVAL;
 use crate::leadership::{Reads, led_term, while_leader};
 use crate::webhooks::state::definition_of;
 
@@ -139,7 +139,7 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
     };
     // To give up as the leader would mean to send the same request again and again.
     while webhooks.write(command.clone()).await.is_err() && led_term(app, Reads::Store).is_some() {
-        sleep(RETRY).await;
+        sleep(RETRY_INTERVAL).await;
     }
     if reaction == Some(Reaction::Drop) {
         // While a member is too old for this command, the event is tried again as after any failure.

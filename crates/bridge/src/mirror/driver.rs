@@ -28,7 +28,7 @@ use crate::mirror::{members, names, removals, stored_copies};
 /// Events that wait for the machine. Then the links stop reading.
 const MAX_EVENTS: usize = 64;
 /// Shortest time between two warnings in the log.
-const WARN_AGAIN: Millis = Millis::secs(30);
+const WARNING_INTERVAL: Millis = Millis::secs(30);
 
 /// Mirrors instances in both directions from the first of `sources` on, and moves to each later one without a gap. When the
 /// future is dropped, exported instances go, and mirrored ones stay.
@@ -154,7 +154,7 @@ impl Driver<'_> {
             | LinkEvent::Response(_, Err(Failure::Refused(reason) | Failure::Unavailable(reason))) => {
                 mirror.n_failures.add();
                 if now >= self.next_warning {
-                    self.next_warning = now + WARN_AGAIN;
+                    self.next_warning = now + WARNING_INTERVAL;
                     warn!(
                         reason,
                         "a request of the bridge to Nacos has failed; see `rollcall bridge status`"

@@ -17,9 +17,9 @@ use crate::attached::Attached;
 use crate::mirror::stored_copies::AT_A_TIME;
 
 /// Pause before each round of removals. It lets all members list the adopted instances first.
-const PAUSE: Duration = Duration::from_secs(1);
+const REMOVAL_DELAY: Duration = Duration::from_secs(1);
 /// Longest pause. It doubles with each round that fails.
-const MAX_PAUSE: Duration = Duration::from_secs(30);
+const MAX_REMOVAL_DELAY: Duration = Duration::from_secs(30);
 /// Rounds in which only owners remove. Later each member removes what is left.
 const OWNER_ROUNDS: usize = 3;
 /// Least number of rounds, since other members may stop importing later.
@@ -91,7 +91,7 @@ async fn adopt(app: &Application, service: &ServiceKey) -> Result<usize, NodeErr
 /// Removes all mirrored rows. They never expire, so this goes on while there are any.
 pub(crate) async fn remove_all(app: &Application) {
     let node = app.executor().node();
-    let (mut round, mut pause) = (0, PAUSE);
+    let (mut round, mut pause) = (0, REMOVAL_DELAY);
     loop {
         sleep(pause).await;
         if !node.is_ready() {
@@ -105,11 +105,11 @@ pub(crate) async fn remove_all(app: &Application) {
         }
         services.retain(|service| round > OWNER_ROUNDS || ownership.owner(service) == Some(registry.me()));
         pause = match remove(app, &services).await {
-            Ok(()) => PAUSE,
+            Ok(()) => REMOVAL_DELAY,
             Err(error) => {
                 warn!(%error, "instances of Nacos stay listed after the end of the bridge");
                 app.mirror().n_failures.add();
-                (pause * 2).min(MAX_PAUSE)
+                (pause * 2).min(MAX_REMOVAL_DELAY)
             }
         };
     }

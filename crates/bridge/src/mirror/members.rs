@@ -20,11 +20,11 @@ use crate::attached::Attached;
 use crate::mirror::state::Running;
 
 /// Pause between two looks at the hand-over, and at the subscriptions of clients.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Longest wait of a member that stops for its successors.
 const HAND_OVER: Duration = Duration::from_secs(10);
 /// Time after which the members are told again that a service is awaited.
-const TELL_AGAIN: Millis = Millis::secs(30);
+const REMINDER_INTERVAL: Millis = Millis::secs(30);
 /// Awaited services in one question, which must stay below 32 KiB.
 const MAX_AWAITED: usize = 16;
 /// Services of a report after which other tasks get their turn.
@@ -171,9 +171,9 @@ pub(super) async fn await_services(app: &Application, services: &[ServiceKey]) {
 pub(super) async fn tell_awaited(app: &Application) -> Infallible {
     let mut told = BTreeMap::new();
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let now = app.executor().now().mono;
-        told.retain(|_, at| now.since(*at) < TELL_AGAIN);
+        told.retain(|_, at| now.since(*at) < REMINDER_INTERVAL);
         let mut awaited = app.executor().node().pushes.awaited_services();
         awaited.retain(|service| !told.contains_key(service));
         awaited.truncate(MAX_AWAITED);
@@ -188,7 +188,7 @@ pub(super) async fn tell_awaited(app: &Application) -> Infallible {
 pub(super) async fn confirm_views(app: &Application, running: &Running) -> Infallible {
     let node = app.executor().node();
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let Some(view) = running.machine.lock().unconfirmed_view() else {
             continue;
         };
@@ -219,7 +219,7 @@ pub async fn hand_over(app: &Application) {
     };
     let waiting = async {
         while is_needed() {
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
     if timeout(HAND_OVER, waiting).await.is_err() {

@@ -12,7 +12,7 @@ use rollcall_core::{Registry, RowKey, ServiceKey};
 use crate::attached::Attached;
 
 /// Pause between two looks.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Writes to the store at a time.
 pub(super) const AT_A_TIME: usize = 64;
 
@@ -20,7 +20,7 @@ pub(super) const AT_A_TIME: usize = 64;
 pub(super) async fn release(app: &Application) -> Infallible {
     let (node, registry) = (app.executor().node(), app.executor().node().registry());
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let ownership = node.mirroring.ownership();
         let mut copies = Vec::new();
         for service in node.persistent.services() {

@@ -19,7 +19,7 @@ use crate::output::{Output, counted};
 use crate::progress::Progress;
 
 /// Time between two looks at the connections of a node that is drained.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Moves the gRPC clients of a member to the others, and keeps new ones away
 #[derive(Args)]
@@ -134,7 +134,7 @@ pub(crate) async fn drain(call: &Invocation, arguments: Drain) -> Result<Outcome
             );
             return Err(CommandError::Failed(why));
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let n_now = find(call, Some(&member)).await?.connections.unwrap_or_default();
         progress.add(n_left.saturating_sub(n_now) as u64);
         n_left = n_now;

@@ -43,7 +43,7 @@ pub(crate) use self::refusal::{Refusal, Retry};
 use self::target::Target;
 
 /// Longest time without any byte of an answer. Streams have a heartbeat more often.
-const LIMIT: Duration = Duration::from_secs(25);
+const READ_TIMEOUT: Duration = Duration::from_secs(25);
 /// For the native API, while nodes start or elect a leader.
 pub(crate) const RETRY: Retry = Retry {
     patience: Duration::from_secs(10),
@@ -52,7 +52,7 @@ pub(crate) const RETRY: Retry = Retry {
 /// Number of requests that a command has under way at a time. The store syncs writes that wait together only once.
 pub(crate) const CONCURRENT_REQUESTS: usize = 16;
 /// Time between two looks at the age of the token.
-const RENEWAL_LOOK: Duration = Duration::from_secs(1);
+const RENEWAL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Asks the nodes of one cluster. Clones are cheap.
 #[derive(Clone, Debug)]
@@ -66,7 +66,7 @@ pub(crate) struct Connection {
 impl Connection {
     /// For the nodes of a command. Sends nothing yet.
     pub(crate) fn to(target: &Target, credentials: Credentials) -> Result<Self, ClientError> {
-        Self::waiting(target, credentials, LIMIT)
+        Self::waiting(target, credentials, READ_TIMEOUT)
     }
 
     /// The same, for responses that may take as long as `limit`.
@@ -103,7 +103,7 @@ impl Connection {
     /// Renews the token in time, for a client that asks [`Credentials::latest_token`]. Returns when the login has ended.
     pub(crate) async fn keep_token_fresh(&self) -> Result<Infallible, Refusal> {
         loop {
-            tokio::time::sleep(RENEWAL_LOOK).await;
+            tokio::time::sleep(RENEWAL_CHECK_INTERVAL).await;
             self.token().await?;
         }
     }

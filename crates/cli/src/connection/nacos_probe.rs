@@ -9,7 +9,7 @@ use super::node_url::NodeUrl;
 use super::target::Target;
 
 /// Longest time for one response.
-const LIMIT: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Each release of Rollcall has one of these, and Nacos has none.
 const OWN_PATHS: [&str; 2] = ["/rollcall/store", "/rollcall/v1/session"];
 /// Nacos before 3.0 has the first, and from 3.0 on the second at its main port, and the third at its console.
@@ -21,7 +21,7 @@ const STATE_PATHS: [&str; 3] = [
 
 /// What to say if this node of a command is a Nacos server. Sends no credentials.
 pub(crate) async fn explanation(target: &Target, node: &NodeUrl) -> Option<String> {
-    let client = HttpClient::new(&target.tls, LIMIT).ok()?;
+    let client = HttpClient::new(&target.tls, RESPONSE_TIMEOUT).ok()?;
     let get = async |context: &str, path: &str| {
         let url = format!("{}{context}{path}", node.origin());
         client.send(client.request(Method::GET, &url)).await.ok()

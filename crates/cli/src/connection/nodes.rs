@@ -18,7 +18,7 @@ pub(crate) const READINESS: &str = "/v3/console/health/readiness";
 /// The lead that each node has over the next one, when the first node that serves is looked for.
 const HEAD_START: Duration = Duration::from_millis(250);
 /// Longest time for one node to say whether it serves.
-const PROBE_LIMIT: Duration = Duration::from_secs(5);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The nodes of one cluster. Clones share the choice of the node.
 #[derive(Clone, Debug)]
@@ -98,7 +98,7 @@ impl Nodes {
                 sleep(HEAD_START * at as u32).await;
                 let url = format!("{origin}{}{READINESS}", self.path);
                 let probe = self.client.send(self.client.request(Method::GET, &url));
-                match timeout(PROBE_LIMIT, probe).await {
+                match timeout(PROBE_TIMEOUT, probe).await {
                     Ok(Ok(response)) if response.status().is_success() => Ok(at),
                     _ => Err(()),
                 }

@@ -20,7 +20,7 @@ use crate::output::times::{exact, past};
 use crate::output::{Output, note};
 
 /// Pause before a broken stream is opened again.
-const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
+const RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
 
 /// Lists what has changed, when and why; the newest last
 #[derive(Args)]
@@ -151,7 +151,7 @@ pub(crate) async fn watch(call: &Invocation, arguments: Watch) -> Result<Outcome
                 note(format_args!("{broken}; connecting again"));
                 let last_id = stream.last_id.take();
                 stream = loop {
-                    sleep(RECONNECT_PAUSE).await;
+                    sleep(RECONNECT_BACKOFF).await;
                     match call
                         .connection
                         .stream::<StreamEvents, _>(&filter, last_id.as_deref())

@@ -17,9 +17,9 @@ use super::requests::Requests;
 use crate::outcome::{ProviderError, Trace, unavailable};
 
 /// Least time between two fetches, so that forged tokens cannot flood the provider.
-const PAUSE: Duration = Duration::from_secs(10);
+const FETCH_INTERVAL: Duration = Duration::from_secs(10);
 /// The same while no fetch has succeeded.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const FIRST_FETCH_INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which the one request that finds the keys too old waits for new ones.
 const GRACE: Duration = Duration::from_millis(250);
 
@@ -117,9 +117,9 @@ impl Discovery {
 
     fn recent(&self, last: &Attempt) -> Option<Fetched> {
         let pause = if self.known.read().is_some() {
-            PAUSE.min(self.life)
+            FETCH_INTERVAL.min(self.life)
         } else {
-            FIRST_PAUSE
+            FIRST_FETCH_INTERVAL
         };
         last.as_ref()
             .filter(|(ended, _)| ended.elapsed() < pause)

@@ -43,7 +43,7 @@ const SLOW_AFTER: Millis = Millis(1_000);
 /// A longer time counts no more than this one when connections are compared.
 const SLOWEST: Millis = Millis(10_000);
 /// Time between two searches for slow connections.
-const SEARCH_AGAIN: Millis = Millis(100);
+const SEARCH_INTERVAL: Millis = Millis(100);
 /// Number of connections without a client that stay open when the process comes close to its memory limit.
 const FEW: usize = 4;
 
@@ -222,7 +222,7 @@ impl InFlight {
             let last_search = &self.0.last_search;
             last_search.compare_exchange(last, now.0, Ordering::Relaxed, Ordering::Relaxed)
         };
-        if now.since(Millis(last)) < SEARCH_AGAIN || claim().is_err() {
+        if now.since(Millis(last)) < SEARCH_INTERVAL || claim().is_err() {
             return;
         }
         let all = self.connections();

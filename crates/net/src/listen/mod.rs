@@ -85,7 +85,7 @@ use crate::sockets::{Accepted, Dialed, Duplex, Listener};
 use crate::tls::handshake::{PortTls, Protection};
 
 /// Pause after a failed accept. The usual cause is that there are no free file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 /// Time for which a connection still answers after this server decides to close it. So a request that is on its way
 /// gets an error, and the client registers again.
 const LINGER: Duration = Duration::from_millis(300);
@@ -93,12 +93,12 @@ const LINGER: Duration = Duration::from_millis(300);
 const CLOSE_GRACE: Duration = Duration::from_secs(1);
 /// Longest time until the first request on a connection. Also the longest time for the head of an HTTP/1 request, and
 /// between two such requests.
-const HEADER_LIMIT: Duration = Duration::from_secs(60);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Default for the number of connections without a request.
 const NEWCOMERS: usize = 512;
 /// Longest time for which a socket may take no data before its connection is closed. Such a connection may keep a long
 /// list in memory.
-const UNREAD_LIMIT: Duration = Duration::from_secs(30);
+const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// Largest number of bytes that are read and dropped after a head that is too large.
 const REFUSED_BYTES: u64 = 16 << 20;
 
@@ -161,7 +161,7 @@ impl Port {
             in_flight: InFlight::new(None, clock.clone()),
             clock,
             stop,
-            header_limit: HEADER_LIMIT,
+            header_limit: HEADER_TIMEOUT,
             sockets: Sockets::default(),
             newcomers: Newcomers::new(NEWCOMERS),
             tls: None,
@@ -213,7 +213,7 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
             }
             Err(error) => {
                 warn!(%error, "cannot accept a connection");
-                tokio::time::sleep(ACCEPT_PAUSE).await;
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
             }
         }
     }
@@ -341,7 +341,7 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         reason: None,
     };
     let mut stream = TimeoutStream::new(stream);
-    stream.set_write_timeout(Some(UNREAD_LIMIT));
+    stream.set_write_timeout(Some(UNREAD_TIMEOUT));
     let socket = BatchedWrites::new(Box::pin(stream), shared.held.clone());
     let paced = FramePacing::new(socket.clone(), clock);
     let streams = InlineStreams::new(priority);
@@ -612,9 +612,9 @@ mod tests {
             let start = Instant::now();
             client.write_all(said).await.unwrap();
             let mut rest = Vec::new();
-            let end = tokio::time::timeout(HEADER_LIMIT + 2 * CLOSE_GRACE, client.read_to_end(&mut rest));
+            let end = tokio::time::timeout(HEADER_TIMEOUT + 2 * CLOSE_GRACE, client.read_to_end(&mut rest));
             assert!(end.await.is_ok(), "{said:?} holds a connection");
-            assert!(start.elapsed() >= HEADER_LIMIT, "{said:?}");
+            assert!(start.elapsed() >= HEADER_TIMEOUT, "{said:?}");
         }
     }
 
@@ -662,7 +662,7 @@ mod tests {
             .await
             .unwrap();
         answered(&mut client, 1).await;
-        tokio::time::sleep(100 * HEADER_LIMIT).await;
+        tokio::time::sleep(100 * HEADER_TIMEOUT).await;
         client.write_all(&get(3)).await.unwrap();
         answered(&mut client, 3).await;
     }
@@ -694,7 +694,7 @@ mod tests {
             .await
             .unwrap();
         answered(&mut client, 1).await;
-        tokio::time::sleep(100 * UNREAD_LIMIT).await;
+        tokio::time::sleep(100 * UNREAD_TIMEOUT).await;
         client.write_all(&get(3)).await.unwrap();
         answered(&mut client, 3).await;
     }
@@ -710,7 +710,7 @@ mod tests {
             let mut answer = Vec::with_capacity(1 << 10);
             client.read_buf(&mut answer).await.unwrap();
             assert!(answer.starts_with(b"HTTP/1.1 200 OK\r\n"));
-            tokio::time::sleep(HEADER_LIMIT - CLOSE_GRACE).await;
+            tokio::time::sleep(HEADER_TIMEOUT - CLOSE_GRACE).await;
         }
     }
 
@@ -736,7 +736,7 @@ mod tests {
             .await
             .unwrap();
         let mut answer = Vec::new();
-        let end = tokio::time::timeout(2 * HEADER_LIMIT, client.read_to_end(&mut answer));
+        let end = tokio::time::timeout(2 * HEADER_TIMEOUT, client.read_to_end(&mut answer));
         assert!(end.await.is_ok());
         assert!(answer.starts_with(b"HTTP/1.1 200 OK\r\n"));
     }

@@ -23,7 +23,7 @@ pub(super) const SILENT_FACTOR: usize = 8;
 /// Time that a caller gets for its handshake and first request, before those who wait may push it out.
 const GRACE: Duration = Duration::from_secs(1);
 /// Longest wait for a place. Clients give up after 3 s.
-const WAIT_LIMIT: Duration = Duration::from_secs(2);
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Places for connections without a request. Clones share the places.
 #[derive(Clone, Debug)]
@@ -130,7 +130,7 @@ impl Places {
         };
         // Few callers wait, so the others need no room for this future.
         match self.grace_end(from) {
-            Some(_) => Box::pin(timeout(WAIT_LIMIT, in_turn))
+            Some(_) => Box::pin(timeout(ADMISSION_TIMEOUT, in_turn))
                 .await
                 .unwrap_or_else(|_| self.place(from)),
             None => self.place(from),
@@ -299,7 +299,7 @@ mod tests {
     async fn slow_callers_delay_others_briefly_and_those_of_one_address_delay_no_other() {
         let slow = Duration::from_secs(60);
         assert_eq!(burst(0..5, slow).await, (1, GRACE));
-        assert_eq!(burst(0..40, slow).await, (36, WAIT_LIMIT));
+        assert_eq!(burst(0..40, slow).await, (36, ADMISSION_TIMEOUT));
         assert_eq!(
             burst([1, 1, 1, 1, 2].into_iter(), slow).await,
             (1, Duration::ZERO)

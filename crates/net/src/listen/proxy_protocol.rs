@@ -20,7 +20,7 @@ use crate::proxy_faults::ProxyFaults;
 use crate::sockets::{Accepted, Dialed};
 
 /// Longest time for a header, from its first byte. Some load balancers send it only with the first data of the client.
-const TIME_LIMIT: Duration = Duration::from_secs(5);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Largest header, in bytes. The extensions of version 2 are skipped.
 const MAX_BYTES: usize = 4096;
 /// Room for a usual header, in bytes.
@@ -41,7 +41,7 @@ enum HeaderError {
     Unexpected,
     #[error("the PROXY header has more than {MAX_BYTES} bytes")]
     TooLong,
-    #[error("the PROXY header is not complete within {TIME_LIMIT:?}")]
+    #[error("the PROXY header is not complete within {HEADER_TIMEOUT:?}")]
     Incomplete,
 }
 
@@ -67,7 +67,7 @@ pub(super) async fn open(
         Err(reason) => {
             refused.note(&accepted, proxies, reason, clock.now().mono);
             let _ = timeout(
-                TIME_LIMIT,
+                HEADER_TIMEOUT,
                 bad_request::refuse(accepted.stream, &reason.to_string()),
             )
             .await;
@@ -120,7 +120,7 @@ async fn read(
             }
         }
     };
-    timeout(TIME_LIMIT, reading)
+    timeout(HEADER_TIMEOUT, reading)
         .await
         .unwrap_or(Err(HeaderError::Incomplete))
 }

@@ -271,7 +271,7 @@ mod tests {
     use super::*;
     use crate::listen::bytes_in_flight::InFlight;
 
-    const LIMIT: Duration = Duration::from_secs(30);
+    const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 
     fn answer(unread: &Unread, body: Body) -> Watched {
         let connection = InFlight::new(None, Clock::start()).connection();
@@ -298,14 +298,14 @@ mod tests {
             loop {
                 read_part(&mut slowly).await;
                 read_part(&mut long_answer(&unread)).await;
-                tokio::time::sleep(LIMIT / 2).await;
+                tokio::time::sleep(UNREAD_TIMEOUT / 2).await;
             }
         };
         tokio::select! {
             () = read => {}
             () = unread.stalled() => {}
         }
-        assert_eq!(began.elapsed(), LIMIT + PERIOD);
+        assert_eq!(began.elapsed(), UNREAD_TIMEOUT + PERIOD);
     }
 
     #[tokio::test(start_paused = true)]
@@ -318,7 +318,7 @@ mod tests {
         tokio::select! {
             _ = next => panic!("nothing was sent"),
             () = unread.stalled() => panic!("nothing is there to be read"),
-            () = tokio::time::sleep(10 * LIMIT) => {}
+            () = tokio::time::sleep(10 * UNREAD_TIMEOUT) => {}
         }
         let began = Instant::now();
         let part = Ok::<_, Infallible>(Bytes::from_static(b"news"));
@@ -326,7 +326,10 @@ mod tests {
         read_part(&mut quiet).await;
         unread.stalled().await;
         let waited = began.elapsed();
-        assert!(waited > LIMIT && waited <= LIMIT + PERIOD, "{waited:?}");
+        assert!(
+            waited > UNREAD_TIMEOUT && waited <= UNREAD_TIMEOUT + PERIOD,
+            "{waited:?}"
+        );
     }
 
     #[tokio::test(start_paused = true)]
@@ -336,27 +339,27 @@ mod tests {
         drop(long_answer(&unread));
         let read = async {
             for _ in 0..20 {
-                tokio::time::sleep(LIMIT - Duration::from_secs(1)).await;
+                tokio::time::sleep(UNREAD_TIMEOUT - Duration::from_secs(1)).await;
                 read_part(&mut slowly).await;
             }
             drop(slowly);
-            tokio::time::sleep(5 * LIMIT).await;
+            tokio::time::sleep(5 * UNREAD_TIMEOUT).await;
         };
         tokio::select! {
             () = read => {}
             () = unread.stalled() => panic!("nothing stalls"),
         }
-        assert!(timeout(5 * LIMIT, unread.stalled()).await.is_err());
+        assert!(timeout(5 * UNREAD_TIMEOUT, unread.stalled()).await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
     async fn the_timer_begins_with_the_first_unfinished_answer() {
         let unread = Unread::default();
         let mut stalled = std::pin::pin!(unread.stalled());
-        assert!(timeout(LIMIT + PERIOD / 2, &mut stalled).await.is_err());
+        assert!(timeout(UNREAD_TIMEOUT + PERIOD / 2, &mut stalled).await.is_err());
         let (_never, began) = (long_answer(&unread), Instant::now());
         unread.end_poll();
-        timeout(5 * LIMIT, stalled).await.unwrap();
-        assert_eq!(began.elapsed(), LIMIT + PERIOD);
+        timeout(5 * UNREAD_TIMEOUT, stalled).await.unwrap();
+        assert_eq!(began.elapsed(), UNREAD_TIMEOUT + PERIOD);
     }
 }

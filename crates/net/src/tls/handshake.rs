@@ -19,7 +19,7 @@ use crate::log_pause::LogPause;
 use crate::sockets::{Dialed, Dialing};
 
 /// Longest time of a handshake, from its first byte.
-pub(super) const LIMIT: Duration = Duration::from_secs(10);
+pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// First byte of each TLS connection. No HTTP request begins with this byte.
 pub(super) const HANDSHAKE: u8 = 0x16;
 
@@ -119,13 +119,13 @@ impl PortTls {
             }
             self.handshakes.log(remote, "the caller sends clear text");
             let _ = timeout(
-                LIMIT,
+                HANDSHAKE_TIMEOUT,
                 bad_request::refuse(stream, "this port takes only TLS: use https"),
             )
             .await;
             return None;
         }
-        let accepted = timeout(LIMIT, self.acceptor.accept(stream)).await;
+        let accepted = timeout(HANDSHAKE_TIMEOUT, self.acceptor.accept(stream)).await;
         match accepted.unwrap_or_else(|late| Err(late.into())) {
             Ok((stream, user)) => {
                 self.handshakes.done.add();

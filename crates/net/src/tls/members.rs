@@ -29,7 +29,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use super::certificate::CertifiedUser;
 use super::clients::never_resume;
 use super::files::{Contents, Flaw, Pem, TlsError};
-use super::handshake::{Acceptor, Handshakes, LIMIT, PortTls};
+use super::handshake::{Acceptor, HANDSHAKE_TIMEOUT, Handshakes, PortTls};
 use super::provider::PROVIDER;
 use super::reload::Reloaded;
 use super::trust::{Callers, Servers};
@@ -167,7 +167,7 @@ impl Dialer for Member {
 
     fn connect(&self, address: SocketAddr) -> Dialing<'_, Dialed> {
         // A pool of connections goes on dialing after its caller has given up.
-        Box::pin(async move { tokio::time::timeout(LIMIT, self.dial(address)).await? })
+        Box::pin(async move { tokio::time::timeout(HANDSHAKE_TIMEOUT, self.dial(address)).await? })
     }
 }
 

@@ -16,7 +16,7 @@ use tracing::{info, warn};
 use super::files::{Contents, TlsError};
 
 /// Time between two looks at the files.
-const PAUSE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Seconds of a day.
 const DAY: i64 = 86_400;
 /// Number of days before the end of a certificate from which the log warns once a day.
@@ -102,7 +102,7 @@ impl<T: Send + Sync + 'static> Watch<T> {
     async fn run(mut self, clock: Clock) {
         loop {
             self.warn_of_end((clock.now().wall.0 / 1000).cast_signed());
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             // A disk may hang.
             match tokio::task::spawn_blocking(|| self.look()).await {
                 Ok(watch) => self = watch,

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
 use super::files::Contents;
-use super::handshake::{HANDSHAKE, LIMIT, Protection};
+use super::handshake::{HANDSHAKE, HANDSHAKE_TIMEOUT, Protection};
 use super::trust::Servers;
 use super::*;
 
@@ -89,6 +89,6 @@ async fn a_caller_that_falls_silent_is_dropped_in_time() {
         let ((mut near, far), begin) = (tokio::io::duplex(1 << 16), Instant::now());
         near.write_all(sent).await.unwrap();
         assert!(port.open(sent[0], Box::new(far), REMOTE).await.is_none());
-        assert_eq!(begin.elapsed().as_secs(), LIMIT.as_secs());
+        assert_eq!(begin.elapsed().as_secs(), HANDSHAKE_TIMEOUT.as_secs());
     }
 }

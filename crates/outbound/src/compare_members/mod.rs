@@ -20,7 +20,7 @@ use crate::ask_members::Asker;
 /// Time for which a difference must last to count, for requests over HTTP.
 pub const PATIENCE: Duration = Duration::from_secs(2);
 /// Pause between two rounds of requests.
-const PAUSE: Duration = Duration::from_millis(500);
+const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// Shortest and longest time limit for one answer. Within these bounds, the limit is half of `patience`.
 const ANSWER_LIMITS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
 /// Largest number of differences in a result.
@@ -84,12 +84,12 @@ pub async fn compare(
         let is_settled = round.found.is_empty()
             && !round.is_unclear
             && round.nodes.iter().all(|node| node.error.is_none());
-        if is_settled || Instant::now() + PAUSE > until {
+        if is_settled || Instant::now() + ROUND_INTERVAL > until {
             return Comparison::of(round);
         }
         // After an incomplete round, a missing difference may still exist, so the next round starts again.
         lasting = (!round.is_unclear).then_some(round.found);
-        sleep(PAUSE).await;
+        sleep(ROUND_INTERVAL).await;
     }
 }
 

@@ -23,7 +23,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(25);
 /// Longest time for a whole body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(300);
 /// Pause before a request is repeated after the status 503.
-const RETRY_PAUSE: Duration = Duration::from_millis(300);
+const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 
 /// The path of a call before Nacos 3.0, and from then on.
 pub(super) type Paths = [&'static str; 2];
@@ -341,7 +341,7 @@ impl AdminClient {
                 let body = timeout(BODY_TIMEOUT, response::body(head)).await;
                 return body.map_err(|late| ErrorKind::Unreachable(late.to_string()))?;
             }
-            sleep(RETRY_PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
     }
 }

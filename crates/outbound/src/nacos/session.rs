@@ -8,8 +8,8 @@ use tokio::time::Instant;
 use super::error::ErrorKind;
 
 /// Pause after a refused login. It doubles with each further one, because a directory may lock the account.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const MAX_PAUSE: Duration = Duration::from_secs(120);
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(120);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -52,7 +52,7 @@ impl Session {
     /// Takes the result of a login, and returns the token.
     pub(super) fn logged_in(&mut self, result: Result<Token, ErrorKind>) -> Result<String, ErrorKind> {
         if let Err(refusal @ ErrorKind::LoginRefused(..)) = &result {
-            self.pause = (self.pause * 2).clamp(FIRST_PAUSE, MAX_PAUSE);
+            self.pause = (self.pause * 2).clamp(FIRST_BACKOFF, MAX_BACKOFF);
             self.refusal = Some((refusal.clone(), Instant::now() + self.pause));
         }
         let token = result?;

@@ -21,7 +21,7 @@ const TRIES: u32 = 40;
 /// The same for a starting node in the addresses of `member_dns`. DNS servers may keep an old answer for a minute.
 const TRIES_OF_NODE: u32 = 240;
 /// Time between two tries.
-const PAUSE: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Why this node is not found among the members.
 #[derive(Debug, thiserror::Error)]
@@ -120,7 +120,7 @@ pub(super) fn find(
             (Some((_, one)), Some((_, other))) => {
                 return Err(OwnAddressError::Ambiguous(one.clone(), other.clone()));
             }
-            (None, _) if tries.next().is_some() => std::thread::sleep(PAUSE),
+            (None, _) if tries.next().is_some() => std::thread::sleep(RETRY_INTERVAL),
             (None, _) => {
                 let listed: Vec<_> = entries.iter().map(|entry| entry.text.as_str()).collect();
                 return Err(OwnAddressError::NotListed {
@@ -174,7 +174,7 @@ pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>
     let (host, port) = member.rsplit_once(':').unwrap_or_default();
     for at in 0..machine.tries {
         if at > 0 {
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(RETRY_INTERVAL);
         }
         let mut addresses = (machine.look_up)(host);
         // `::` listens on both families. Members that have both must choose the same one.

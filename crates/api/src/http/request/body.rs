@@ -16,10 +16,10 @@ use crate::http::app::HttpApp;
 use crate::status_codes::HttpFailure;
 
 /// Longest time until the whole body of a request has arrived.
-const BODY_LIMIT: Duration = Duration::from_secs(30);
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Longest time for which a body that is too large is read.
-const DISCARD_LIMIT: Duration = Duration::from_secs(2);
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The body of a request.
 pub trait RequestBody: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send {}
@@ -32,7 +32,7 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 pub(crate) async fn discard(body: impl RequestBody) {
     let mut body = std::pin::pin!(body);
     let read = async { while let Some(Ok(_)) = body.frame().await {} };
-    let _ = tokio::time::timeout(DISCARD_LIMIT, read).await;
+    let _ = tokio::time::timeout(DISCARD_TIMEOUT, read).await;
 }
 
 fn long_query(above: AboveLimit) -> HttpFailure {
@@ -93,9 +93,9 @@ impl HttpApp {
             discard(body).await;
             return Err(refused);
         }
-        let Ok(collected) = tokio::time::timeout(BODY_LIMIT, Limited::new(body, limit).collect()).await
+        let Ok(collected) = tokio::time::timeout(BODY_TIMEOUT, Limited::new(body, limit).collect()).await
         else {
-            let text = format!("the body did not come within {} s", BODY_LIMIT.as_secs());
+            let text = format!("the body did not come within {} s", BODY_TIMEOUT.as_secs());
             return Err(HttpFailure::text(StatusCode::REQUEST_TIMEOUT, text));
         };
         match collected {
