@@ -21,8 +21,10 @@ use crate::mirror::removals::{Gathering, QUIET};
 use crate::state::Backlog;
 use crate::{holds, listener};
 
-/// Shortest and longest pause between two lists. Within them it is [`REST`] times as long as the last round.
-const PAUSE: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(30));
+/// Shortest pause between two lists.
+const MIN_LIST_INTERVAL: Duration = Duration::from_secs(4);
+/// Longest pause. Within these bounds it is [`REST`] times as long as the last round.
+const MAX_LIST_INTERVAL: Duration = Duration::from_secs(30);
 const REST: u32 = 50;
 /// Least pause before a list that somebody has asked for.
 const MIN_REQUESTED_LIST_DELAY: Duration = Duration::from_millis(500);
@@ -65,13 +67,13 @@ async fn lead(link: &Arc<Link>) -> Infallible {
         let pause = if is_waiting {
             QUIET
         } else {
-            (took * REST).clamp(PAUSE.0, PAUSE.1)
+            (took * REST).clamp(MIN_LIST_INTERVAL, MAX_LIST_INTERVAL)
         };
         if timeout(pause, link.app.bridging().wake_copier.notified())
             .await
             .is_ok()
         {
-            sleep(took.clamp(MIN_REQUESTED_LIST_DELAY, PAUSE.1)).await;
+            sleep(took.clamp(MIN_REQUESTED_LIST_DELAY, MAX_LIST_INTERVAL)).await;
         }
     }
 }

@@ -26,8 +26,10 @@ use crate::sides::{Sides, follows_nacos};
 use crate::status::status;
 use crate::{marks, state};
 
-/// Longest wait for equal sides, and the pause between two looks.
-const SETTLING: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(1));
+/// Longest wait for equal sides.
+const SETTLING_TIMEOUT: Duration = Duration::from_secs(10);
+/// Pause between two comparisons.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The running bridge, with the version of its row.
 pub(crate) async fn open(app: &Application) -> Result<(u64, Link), ApiError> {
@@ -116,7 +118,7 @@ pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Resu
 
 /// A change that is on its way between the sides shows as a difference, and is no reason to refuse the end.
 async fn settled_status(link: &Link, sender: &Sender) -> Result<BridgeStatus, ApiError> {
-    let deadline = Instant::now() + SETTLING.0;
+    let deadline = Instant::now() + SETTLING_TIMEOUT;
     loop {
         let status = status(&link.app, sender, true).await?;
         let mut obstacles = status.findings.iter().filter(|finding| finding.blocks);
@@ -126,7 +128,7 @@ async fn settled_status(link: &Link, sender: &Sender) -> Result<BridgeStatus, Ap
         }
         // The copier may rest for longer than this waits. Removals are left to it, and a failure shows in the next status.
         let _ = Box::pin(round(link, Some(&mut removals::Gathering::new()))).await;
-        sleep(SETTLING.1).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

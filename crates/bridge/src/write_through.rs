@@ -25,8 +25,10 @@ use crate::error::BridgeError;
 use crate::link::{Accept, Link, named};
 use crate::nacos::client_name;
 
-/// Time for which a miss is remembered, and the largest number of misses.
-const MISSES: (Duration, usize) = (Duration::from_secs(5), 10_000);
+/// Time for which a miss is remembered.
+const MISS_CACHE_TTL: Duration = Duration::from_secs(5);
+/// Largest number of remembered misses.
+const MISS_CACHE_CAPACITY: usize = 10_000;
 /// Longest time for a look-up. Clients give up after 3 s.
 const LOOK_UP: Duration = Duration::from_millis(2_500);
 /// Longest time for a write.
@@ -61,7 +63,7 @@ impl WriteThrough {
         WriteThrough {
             app,
             bridge: Arc::new(bridge),
-            misses: Cache::new(MISSES.1),
+            misses: Cache::new(MISS_CACHE_CAPACITY),
             look_ups: Semaphore::new(AT_A_TIME),
             writes: Semaphore::new(AT_A_TIME),
         }
@@ -82,7 +84,10 @@ impl WriteThrough {
 
     async fn look_up(&self, key: &ConfigurationKey) -> Result<(), BridgeError> {
         let _permit = self.look_ups.acquire().await;
-        let is_known = self.misses.get(key).is_some_and(|at| at.elapsed() < MISSES.0);
+        let is_known = self
+            .misses
+            .get(key)
+            .is_some_and(|at| at.elapsed() < MISS_CACHE_TTL);
         if !is_known && !self.link()?.copy(key, Accept::Changes).await? {
             self.misses.insert(key.clone(), Instant::now());
         }

@@ -22,8 +22,10 @@ use crate::password::read_secret;
 
 /// Longest time for a response. The node reads all of Nacos first.
 const RESPONSE: Duration = Duration::from_secs(1_800);
-/// Longest wait for equal sides after a start, and the pause between two looks.
-const WAIT: (Duration, Duration) = (Duration::from_secs(120), Duration::from_secs(1));
+/// Longest wait for equal sides after a start.
+const SETTLING_TIMEOUT: Duration = Duration::from_secs(120);
+/// Pause between two checks of that.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Items that are printed of each list.
 const SHOWN: usize = 10;
 const FRESH: BridgeStatusQuery = BridgeStatusQuery { fresh: true };
@@ -177,9 +179,9 @@ async fn start(
         return Ok(call.show(&bridge, |_| Output::line(runs)).into());
     }
     note(format_args!("{runs}; waiting until both sides are equal"));
-    let deadline = Instant::now() + WAIT.0;
+    let deadline = Instant::now() + SETTLING_TIMEOUT;
     let status = loop {
-        sleep(WAIT.1).await;
+        sleep(POLL_INTERVAL).await;
         let status = connection.call::<GetBridgeStatus>(&FRESH, &()).await?;
         let passes = |it: &BridgeFinding| {
             matches!(

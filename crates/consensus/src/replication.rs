@@ -40,8 +40,10 @@ const MAX_SNAPSHOT_BACKOFF: Duration = Duration::from_secs(8);
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 /// Longest time for a heartbeat. Entries get more, by their size.
 pub(crate) const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
-/// Time that entries get for each KiB: at first (2 Mbit/s), and at most (128 kbit/s).
-const PER_KIB: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(64));
+/// Time that entries get for each KiB at first (2 Mbit/s).
+const MIN_TIMEOUT_PER_KIB: Duration = Duration::from_millis(4);
+/// The most that they get (128 kbit/s).
+const MAX_TIMEOUT_PER_KIB: Duration = Duration::from_millis(64);
 /// Size from which the time of a message says something about the bandwidth, in KiB.
 const LARGE_KIB: u32 = 32;
 
@@ -71,7 +73,7 @@ impl RaftNetworkFactory<Types> for Replication {
                 last_address: node.addr.clone(),
             },
             transfer: None,
-            per_kib: PER_KIB.0,
+            per_kib: MIN_TIMEOUT_PER_KIB,
             has_failed: false,
             is_snapshot_refused: false,
             refused_pause: UNREACHABLE_BACKOFF,
@@ -317,7 +319,7 @@ impl Peer {
             Ok(_) if took * 4 < self.per_kib * n_kib => self.per_kib / 2,
             _ => self.per_kib,
         };
-        self.per_kib = per_kib.clamp(PER_KIB.0, PER_KIB.1);
+        self.per_kib = per_kib.clamp(MIN_TIMEOUT_PER_KIB, MAX_TIMEOUT_PER_KIB);
     }
 }
 

@@ -148,8 +148,10 @@ struct Target {
     transport: Arc<Transport>,
 }
 
-/// The service of the instance that must stay.
-const KEPT: (&str, &str) = ("kept-group-of-the-fuzzer", "kept");
+/// The group of the instance that must stay.
+const KEPT_GROUP: &str = "kept-group-of-the-fuzzer";
+/// Its service.
+const KEPT_SERVICE: &str = "kept";
 
 impl Target {
     fn start() -> Self {
@@ -179,7 +181,7 @@ impl Target {
         };
         let keeper = open(40_000);
         if let Some(kept) = keeper.established() {
-            let service = ServiceKey::new("public", KEPT.0, KEPT.1);
+            let service = ServiceKey::new("public", KEPT_GROUP, KEPT_SERVICE);
             let instances = vec![Instance::at("10.9.9.9", 1)];
             let _ = exec.with_node(|node, turn| node.clients.register(kept.id, &service, instances, turn));
         }
@@ -222,7 +224,7 @@ fn with_target<R>(use_it: impl FnOnce(&Target) -> R) -> R {
 /// The number of instances that a client finds in the service that no input may change. Must be 1.
 pub fn n_kept() -> usize {
     with_target(|target| {
-        let service = ServiceKey::new("public", KEPT.0, KEPT.1);
+        let service = ServiceKey::new("public", KEPT_GROUP, KEPT_SERVICE);
         let answer = target.exec.node().lists.query(&service, target.exec.now());
         answer.view.len()
     })

@@ -29,8 +29,10 @@ const QUEUE_BYTES: usize = 6 << 20;
 const BATCH: usize = 512;
 /// Number of batches after which a call returns: more than the queue holds.
 const MAX_BATCHES: usize = 256;
-/// Time between two writes of the file `state` while events come, and while none come.
-const SAVE_PERIODS: (u64, u64) = (5 * SECOND, 60 * SECOND);
+/// Time between two writes of the file `state` while events come.
+const BUSY_SAVE_INTERVAL: u64 = 5 * SECOND;
+/// The same while none come.
+const IDLE_SAVE_INTERVAL: u64 = 60 * SECOND;
 
 /// Where a journal keeps how many events.
 #[derive(Clone, Debug)]
@@ -272,9 +274,9 @@ impl Journal {
             }
         }
         let period = if state.written == saved.written {
-            SAVE_PERIODS.1
+            IDLE_SAVE_INTERVAL
         } else {
-            SAVE_PERIODS.0
+            BUSY_SAVE_INTERVAL
         };
         let is_due = now.abs_diff(saved.coverage.ends) >= period && state != saved;
         if is_due

@@ -16,10 +16,14 @@ use tracing::{info, warn};
 
 use crate::priority::PriorityTasks;
 
-/// Keepalive for clients: the time without data before the first probe of the kernel, and the time between two probes.
-const CLIENT_KEEPALIVE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(10));
-/// Keepalive for members, with the same two times.
-const MEMBER_KEEPALIVE: (Duration, Duration) = (MEMBER_SILENCE, Duration::from_secs(5));
+/// Time without data from a client before the first probe of the kernel.
+const CLIENT_KEEPALIVE_DELAY: Duration = Duration::from_secs(30);
+/// Time between two probes of a client.
+const CLIENT_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+/// Time without data from a member before the first probe.
+const MEMBER_KEEPALIVE_DELAY: Duration = MEMBER_SILENCE;
+/// Time between two probes of a member.
+const MEMBER_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
 /// Longest time for which a member may acknowledge no data before the connection is closed. The default of the kernel
 /// is 15 minutes.
 const MEMBER_SILENCE: Duration = Duration::from_secs(10);
@@ -76,7 +80,7 @@ impl Listener for TcpListener {
         let stream = TcpStream::from_std(stream.into_std()?)?;
         let local = stream.local_addr()?;
         let _ = stream.set_nodelay(true); // Answers are small and must not wait for the next one.
-        keep_alive(&stream, CLIENT_KEEPALIVE);
+        keep_alive(&stream, CLIENT_KEEPALIVE_DELAY, CLIENT_KEEPALIVE_INTERVAL);
         Ok(Accepted {
             stream,
             remote,
@@ -144,11 +148,11 @@ pub(crate) async fn connect_to_member(address: SocketAddr) -> io::Result<TcpStre
     let stream = TcpStream::connect(address).await?;
     let _ = stream.set_nodelay(true); // Without this, the connection is only slower.
     let _ = set_user_timeout(&stream, MEMBER_SILENCE);
-    keep_alive(&stream, MEMBER_KEEPALIVE);
+    keep_alive(&stream, MEMBER_KEEPALIVE_DELAY, MEMBER_KEEPALIVE_INTERVAL);
     Ok(stream)
 }
 
-fn keep_alive(stream: &TcpStream, (idle, interval): (Duration, Duration)) {
+fn keep_alive(stream: &TcpStream, idle: Duration, interval: Duration) {
     let keepalive = TcpKeepalive::new().with_time(idle).with_interval(interval);
     let _ = SockRef::from(stream).set_tcp_keepalive(&keepalive);
 }

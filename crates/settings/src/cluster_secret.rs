@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     const SECRET: &str = "correct horse battery";
-    const MEMBERS: (&str, &str) = ("members", "127.0.0.1:8848,127.0.0.1:8858");
+    const MEMBERS: &str = "127.0.0.1:8848,127.0.0.1:8858";
 
     fn draft(settings: &[(&str, &str)]) -> Draft {
         let mut draft = Draft::defaults().unwrap();
@@ -148,7 +148,7 @@ mod tests {
         let bind = ("bind", "0.0.0.0");
         [
             bind,
-            MEMBERS,
+            ("members", MEMBERS),
             ("advertise", "127.0.0.1:8848"),
             ("cluster_secret", secret),
         ]
@@ -185,7 +185,7 @@ mod tests {
             assert!(secret.len() == 1 || !text.contains(secret), "{text}");
         }
         assert_eq!(load(&exposed(SECRET)).unwrap().notes, [""; 0]);
-        assert!(load(&[MEMBERS, ("cluster_secret", "a")]).is_ok());
+        assert!(load(&[("members", MEMBERS), ("cluster_secret", "a")]).is_ok());
     }
 
     #[test]
@@ -193,7 +193,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), SECRET).unwrap();
         let path = ("cluster_secret_file", file.path().to_str().unwrap());
-        let mut draft = draft(&[MEMBERS, path, ("cluster_secret", "identity")]);
+        let mut draft = draft(&[("members", MEMBERS), path, ("cluster_secret", "identity")]);
         draft.has_nacos_secret = true;
         assert_eq!(config(draft).unwrap().cluster_secret, SECRET);
     }
@@ -203,18 +203,24 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         let path = file.path().to_str().unwrap();
         let in_file = ("cluster_secret_file", path);
-        let text = error(&[MEMBERS, in_file]);
+        let text = error(&[("members", MEMBERS), in_file]);
         assert_eq!(
             text,
             format!("cluster_secret_file (test): the file {path} has no text")
         );
         std::fs::write(path, format!("{SECRET}\n")).unwrap();
-        assert_eq!(load(&[MEMBERS, in_file]).unwrap().cluster_secret, SECRET);
+        assert_eq!(
+            load(&[("members", MEMBERS), in_file]).unwrap().cluster_secret,
+            SECRET
+        );
         std::fs::write(path, format!("\u{feff}{SECRET} \r\n")).unwrap();
-        assert_eq!(load(&[MEMBERS, in_file]).unwrap().cluster_secret, SECRET);
-        let text = error(&[MEMBERS, in_file, ("cluster_secret", SECRET)]);
+        assert_eq!(
+            load(&[("members", MEMBERS), in_file]).unwrap().cluster_secret,
+            SECRET
+        );
+        let text = error(&[("members", MEMBERS), in_file, ("cluster_secret", SECRET)]);
         assert!(text.contains("is given beside cluster_secret"), "{text}");
-        let text = error(&[MEMBERS, ("cluster_secret_file", "/nowhere/secret")]);
+        let text = error(&[("members", MEMBERS), ("cluster_secret_file", "/nowhere/secret")]);
         assert!(text.contains("cannot read the file /nowhere/secret"), "{text}");
     }
 }

@@ -11,12 +11,28 @@ use smol_str::SmolStr;
 
 use crate::address;
 
-/// Start and end of the name of the file with operator data.
-const OPERATOR_DATA: (&str, &str) = ("operator-", ".redb");
-/// Start and end of the name of the file with the disk snapshot of ephemeral instances.
-const EPHEMERAL_COPY: (&str, &str) = ("ephemeral-", ".copy");
-/// Start and end of the name of the folder of the replicated store.
-const REPLICATED_STORE: (&str, &str) = ("store-", "");
+/// What stands around the node's part in the name of a file.
+#[derive(Clone, Copy)]
+struct NamePattern {
+    start: &'static str,
+    end: &'static str,
+}
+
+/// The file with operator data.
+const OPERATOR_DATA: NamePattern = NamePattern {
+    start: "operator-",
+    end: ".redb",
+};
+/// The file with the disk snapshot of ephemeral instances.
+const EPHEMERAL_COPY: NamePattern = NamePattern {
+    start: "ephemeral-",
+    end: ".copy",
+};
+/// The folder of the replicated store.
+const REPLICATED_STORE: NamePattern = NamePattern {
+    start: "store-",
+    end: "",
+};
 
 /// Data that no member reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,15 +87,22 @@ impl<'a> FileNames<'a> {
 
     /// The folder of the audit log.
     pub fn audit_log(&self) -> PathBuf {
-        self.path(("audit-", ""))
+        self.path(NamePattern {
+            start: "audit-",
+            end: "",
+        })
     }
 
     /// The folder of the event journal.
     pub fn event_journal(&self) -> PathBuf {
-        self.path(("events-", ""))
+        self.path(NamePattern {
+            start: "events-",
+            end: "",
+        })
     }
 
-    fn path(&self, (start, end): (&str, &str)) -> PathBuf {
+    fn path(&self, kind: NamePattern) -> PathBuf {
+        let NamePattern { start, end } = kind;
         let name = part_of_name(self.bound.ip(), self.bound.port());
         let path = self.dir.join(format!("{start}{name}{end}"));
         let advertised = self.advertised.map(|address| address.replace([':', '/'], "_"));
@@ -92,7 +115,7 @@ impl<'a> FileNames<'a> {
         }
         // The node had another address when its files were named. The newest file is that of the last start.
         let port = format!("_{}", self.bound.port());
-        let former = names(self.dir, (start, end)).filter(|name| name.ends_with(&port));
+        let former = names(self.dir, kind).filter(|name| name.ends_with(&port));
         let former = former.map(|name| self.dir.join(format!("{start}{name}{end}")));
         let changed = |file: &PathBuf| file.metadata().and_then(|file| file.modified()).ok();
         former.max_by_key(changed).unwrap_or(path)
@@ -105,7 +128,7 @@ impl<'a> FileNames<'a> {
         for kind in [OPERATOR_DATA, REPLICATED_STORE] {
             let own = self.path(kind);
             for name in names(self.dir, kind).filter(|name| !is_read(name)) {
-                let path = self.dir.join(format!("{}{name}{}", kind.0, kind.1));
+                let path = self.dir.join(format!("{}{name}{}", kind.start, kind.end));
                 if path != own {
                     let own = own.clone();
                     strange.push(StrangeData { path, own });
@@ -140,7 +163,8 @@ fn part_of_name(ip: IpAddr, port: u16) -> String {
 
 /// The parts of the names of a kind that belong to nodes. Leaves out what has another ending, such as files that somebody
 /// has moved out of the way.
-fn names(dir: &Path, (start, end): (&str, &str)) -> impl Iterator<Item = String> {
+fn names(dir: &Path, kind: NamePattern) -> impl Iterator<Item = String> {
+    let NamePattern { start, end } = kind;
     let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
     entries.filter_map(move |entry| {
         let name = entry.file_name().into_string().ok()?;

@@ -25,10 +25,14 @@ use crate::auth::provider_health::ProviderHealth;
 const AT_ONCE: usize = 16;
 /// Number of results that a node remembers.
 const REMEMBERED: usize = 4_096;
-/// For how long a right password is not checked again, and a wrong one.
-const LIFE: (Millis, Millis) = (Millis::secs(60), Millis::secs(10));
-/// Longest name and password, in bytes.
-const LONGEST: (usize, usize) = (256, 1_024);
+/// Time for which a right password is not checked again.
+const ACCEPTED_TTL: Millis = Millis::secs(60);
+/// The same for a wrong password.
+const REFUSED_TTL: Millis = Millis::secs(10);
+/// Longest name.
+const MAX_NAME_BYTES: usize = 256;
+/// Longest password.
+const MAX_PASSWORD_BYTES: usize = 1_024;
 /// Guesses during an outage are not counted, but could hit a remembered password. So the next one waits this long.
 const AFTER_FAILURE: Duration = Duration::from_millis(100);
 
@@ -111,7 +115,8 @@ impl LdapPasswords {
         is_locked: impl Fn(&Profile) -> bool + Send + 'static,
     ) -> Result<Arc<Accepted>, Denial> {
         let name = self.client.plain_name(typed);
-        if !(1..=LONGEST.0).contains(&name.len()) || !(1..=LONGEST.1).contains(&password.len()) {
+        if !(1..=MAX_NAME_BYTES).contains(&name.len()) || !(1..=MAX_PASSWORD_BYTES).contains(&password.len())
+        {
             return Err(self.local.counted(Denial::NoUser));
         }
         let counted_as = format!("LDAP {}", folded(name));
@@ -182,7 +187,11 @@ impl LdapPasswords {
                 let _place = self.in_time(attempt, self.places.acquire()).await?;
                 self.check_delay(attempt)?; // Guesses for other names may have been counted meanwhile.
                 let accepted = self.ask(attempt).await?;
-                let life = if accepted.is_some() { LIFE.0 } else { LIFE.1 };
+                let life = if accepted.is_some() {
+                    ACCEPTED_TTL
+                } else {
+                    REFUSED_TTL
+                };
                 self.results
                     .insert(attempt.key, (self.now() + life, accepted.clone()));
                 accepted

@@ -9,10 +9,14 @@ use quick_cache::sync::Cache;
 use rollcall_core::Millis;
 use smol_str::SmolStr;
 
-/// Wrong passwords without a delay, and the longest delay: for one user at one address.
-const OF_USER: (u32, Millis) = (4, Millis::secs(60));
-/// The same for all users at one address.
-const OF_ADDRESS: (u32, Millis) = (20, Millis::secs(5));
+/// Wrong passwords without a delay, for one user at one address.
+const FREE_TRIES_PER_USER: u32 = 4;
+/// Longest delay for one user at one address.
+const MAX_USER_DELAY: Millis = Millis::secs(60);
+/// Wrong passwords without a delay, for all users at one address.
+const FREE_TRIES_PER_ADDRESS: u32 = 20;
+/// Longest delay for all users at one address.
+const MAX_ADDRESS_DELAY: Millis = Millis::secs(5);
 /// The first delay. Each further wrong password doubles the delay.
 const FIRST: Millis = Millis(500);
 /// Time without a wrong password after which the count begins again.
@@ -28,7 +32,7 @@ struct Tries {
 }
 
 impl Tries {
-    fn is_delayed(self, (n_free, longest): (u32, Millis), now: Millis) -> bool {
+    fn is_delayed(self, n_free: u32, longest: Millis, now: Millis) -> bool {
         let n_more = self.n_wrong.checked_sub(n_free + 1);
         n_more.is_some_and(|n_more| now < self.last_wrong + Millis(FIRST.0 << n_more.min(16)).min(longest))
     }
@@ -46,8 +50,9 @@ impl LoginDelays {
     pub(super) fn is_delayed(&self, user: &str, from: IpAddr, now: Millis) -> bool {
         let tries = |user| self.0.get(&(from, user)).unwrap_or_default();
         let of_user = tries(Some(user.into()));
-        of_user.is_delayed(OF_USER, now)
-            || (!of_user.has_logged_in && tries(None).is_delayed(OF_ADDRESS, now))
+        of_user.is_delayed(FREE_TRIES_PER_USER, MAX_USER_DELAY, now)
+            || (!of_user.has_logged_in
+                && tries(None).is_delayed(FREE_TRIES_PER_ADDRESS, MAX_ADDRESS_DELAY, now))
     }
 
     /// Notes a right password. The count stays, because the caller who guesses may be a neighbour at the same address.

@@ -22,8 +22,10 @@ pub const MAX_STREAMS: usize = 256;
 /// Time from the first event in the queue until it is taken. Its pushes go out before streams and webhooks need the
 /// processors, and further writes in this time wake nobody.
 const INTAKE_DELAY: Duration = Duration::from_millis(10);
-/// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
-const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// Longest time between two polls while events are held back.
+const HELD_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The same at other times. Old events expire also while no new ones come.
+const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Shortest time between two wake-ups of the streams. Each costs every stream a system call, whatever the number of events.
 const STREAM_INTERVAL: Millis = Millis(100);
 /// Number of events that wake the streams at once, long before the live feed drops any.
@@ -123,8 +125,8 @@ impl EventJournal {
             let news = *events.news.borrow();
             let streams_wait = events.stream_news.offer(news, events.exec.now().mono);
             let limit = match streams_wait || events.journal.holds_back() {
-                true => INTAKE_LIMITS.0,
-                false => INTAKE_LIMITS.1,
+                true => HELD_POLL_INTERVAL,
+                false => IDLE_POLL_INTERVAL,
             };
             if recorded.wait(limit) {
                 std::thread::sleep(INTAKE_DELAY);
@@ -133,7 +135,7 @@ impl EventJournal {
         self.repeat("writing events", move |events| {
             events.journal.write(events.now());
             std::thread::sleep(WRITE_INTERVAL);
-            to_write.wait(INTAKE_LIMITS.1);
+            to_write.wait(IDLE_POLL_INTERVAL);
         })
     }
 

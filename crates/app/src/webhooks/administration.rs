@@ -28,8 +28,10 @@ use crate::webhooks::{collect, deliver, warnings};
 
 /// Default of the time for which a former secret signs too.
 const OVERLAP: Span = Span(24 * 3_600_000);
-/// Longest wait until the leader watches what a new filter names, and the time between two looks.
-const WATCHING: (Duration, Duration) = (Duration::from_secs(5), Duration::from_millis(20));
+/// Longest wait until the leader watches what a new filter names.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time between two checks of that.
+const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// All webhooks, sorted by name.
 ///
@@ -341,10 +343,10 @@ async fn until_watched(app: &Application, definition: &Definition) {
     };
     let waiting = async {
         while !is_watched().await {
-            sleep(WATCHING.1).await;
+            sleep(WATCH_POLL_INTERVAL).await;
         }
     };
-    let _ = timeout(WATCHING.0, waiting).await; // The webhook is stored all the same.
+    let _ = timeout(WATCH_TIMEOUT, waiting).await; // The webhook is stored all the same.
 }
 
 async fn find(app: &Application, name: &str) -> Result<Webhook, ApiError> {

@@ -25,8 +25,10 @@ use crate::leadership::{Reads, while_leader};
 use crate::webhooks::state::definition_of;
 use crate::webhooks::{config_events, subject_events};
 
-/// Largest number of subjects with events in one write, and of those without.
-const BATCHES: (usize, usize) = (100, 1000);
+/// Largest number of subjects with events in one write.
+const REPORT_BATCH: usize = 100;
+/// The same for subjects without events.
+const SILENT_BATCH: usize = 1000;
 /// Longest time between two rounds that look at all services. They find the reported states that are to be forgotten.
 const WHOLE_ROUNDS: Millis = Millis::secs(600);
 /// Pause after a failure of the store.
@@ -228,7 +230,7 @@ impl Collector {
             .run(move |_| (self.look(&application, &filters), self));
         let (due, mut collector) = looking.await;
         let (reports, silent): (Vec<_>, Vec<_>) = due.into_iter().partition(|(due, _)| *due == Due::Report);
-        for batch in silent.chunks(BATCHES.1) {
+        for batch in silent.chunks(SILENT_BATCH) {
             collector.queue(app, receivers, batch).await?;
         }
         let scope = match receivers.filters.as_slice() {
@@ -240,7 +242,7 @@ impl Collector {
             collection.checkpoint.scope = scope;
             collector.commit(app, collection).await?;
         }
-        for batch in reports.chunks(BATCHES.0) {
+        for batch in reports.chunks(REPORT_BATCH) {
             collector.queue(app, receivers, batch).await?;
         }
         Ok(collector)

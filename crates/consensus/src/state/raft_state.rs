@@ -42,8 +42,10 @@ const SNAPSHOT: &str = "snapshot";
 const TEXTS: &str = "texts";
 /// Time between two checks for texts that can move.
 const TEXT_MOVE_INTERVAL: Duration = Duration::from_millis(500);
-/// Size of the texts that are checked at a time, in bytes, and the pause after them.
-const CHECK: (usize, Duration) = (1 << 20, Duration::from_millis(10));
+/// Size of the texts that are checked at a time.
+const CHECK_BATCH_BYTES: usize = 1 << 20;
+/// Pause after each such batch.
+const CHECK_BATCH_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The state of this node. Clones are cheap.
 #[derive(Clone, Debug)]
@@ -192,7 +194,7 @@ impl RaftState {
     pub(crate) async fn check_texts(self) {
         let mut next = Some(Vec::new());
         while let Some(after) = next {
-            tokio::time::sleep(CHECK.1).await;
+            tokio::time::sleep(CHECK_BATCH_INTERVAL).await;
             let checked = self.blocking(move |shared| shared.check_texts(&after)).await;
             next = checked.ok().and_then(Result::ok).flatten(); // A read that finds damage reports it.
         }
@@ -349,7 +351,7 @@ impl Shared {
         disk_rows::moved_texts_after(&self.database.view()?, after, &mut |key, text| {
             last = Some(key.to_vec());
             size += key.len() + text.len();
-            match size < CHECK.0 {
+            match size < CHECK_BATCH_BYTES {
                 true => ControlFlow::Continue(()),
                 false => ControlFlow::Break(()),
             }

@@ -7,8 +7,10 @@ use rollcall_platform::files::saved_file::with_unix_line_ends;
 
 /// Largest number of lines that are shown of one text.
 pub const SHOWN_LINES: usize = 10;
-/// Characters that are shown of a line, and how many of them may come before the match.
-const WIDTH: (usize, usize) = (200, 60);
+/// Characters that are shown of a line.
+const SHOWN_CHARS: usize = 200;
+/// How many of them may come before the match.
+const CHARS_BEFORE_MATCH: usize = 60;
 
 /// What a search looks for. Only ASCII letters match in both cases, so that places in the text stay as they are.
 #[derive(Clone, Debug)]
@@ -81,13 +83,13 @@ pub(super) fn cut(text: &str, skipped: usize, width: usize) -> String {
 }
 
 fn around(line: &str, n_before: usize) -> String {
-    let is_long = line.chars().nth(WIDTH.0).is_some();
+    let is_long = line.chars().nth(SHOWN_CHARS).is_some();
     let skipped = if is_long {
-        n_before.saturating_sub(WIDTH.1)
+        n_before.saturating_sub(CHARS_BEFORE_MATCH)
     } else {
         0
     };
-    cut(line, skipped, WIDTH.0)
+    cut(line, skipped, SHOWN_CHARS)
 }
 
 #[cfg(test)]

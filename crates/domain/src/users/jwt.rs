@@ -19,8 +19,10 @@ use subtle::ConstantTimeEq;
 pub const LONGEST: usize = 1 << 10;
 /// Number of checked tokens that a node remembers.
 const REMEMBERED: usize = 4_096;
-/// Least number of bytes in a key, and of different ones.
-const KEY_BYTES: (usize, usize) = (32, 11);
+/// Least number of bytes in a key.
+const MIN_KEY_BYTES: usize = 32;
+/// Least number of different ones.
+const MIN_DISTINCT_KEY_BYTES: usize = 11;
 /// Beginnings of keys from manuals and tutorials, before or after the encoding in Base64.
 const PUBLISHED: [&str; 2] = ["SecretKey0123", "ThisIsMyCustomSecretKey"];
 /// Base64 of keys. People type them, and Nacos ignores the bits of the last character that fill no byte.
@@ -75,9 +77,9 @@ impl TokenKey {
         let is_published = |start: &&str| text.starts_with(start) || bytes.starts_with(start.as_bytes());
         if PUBLISHED.iter().any(is_published) {
             Err(TokenKeyError::Published)
-        } else if bytes.len() < KEY_BYTES.0 {
+        } else if bytes.len() < MIN_KEY_BYTES {
             Err(TokenKeyError::TooShort)
-        } else if bytes.iter().collect::<BTreeSet<_>>().len() < KEY_BYTES.1 {
+        } else if bytes.iter().collect::<BTreeSet<_>>().len() < MIN_DISTINCT_KEY_BYTES {
             Err(TokenKeyError::Guessable)
         } else {
             Ok(TokenKey(bytes))

@@ -126,7 +126,8 @@ impl RefusedPasswords {
 mod tests {
     use super::*;
 
-    const LOGIN: (&str, &str) = ("cn=ann", "old");
+    const DN: &str = "cn=ann";
+    const PASSWORD: &str = "old";
 
     fn state(set_at: &str, modified_at: &str) -> PasswordState {
         PasswordState {
@@ -140,25 +141,25 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_wrong_password_is_held_for_a_day_or_until_the_password_is_set() {
         let refused = RefusedPasswords::new();
-        refused.note(LOGIN, state("1", "1"), PasswordVerdict::Wrong);
-        assert!(!refused.is_held(LOGIN, &state("2", "2")));
+        refused.note((DN, PASSWORD), state("1", "1"), PasswordVerdict::Wrong);
+        assert!(!refused.is_held((DN, PASSWORD), &state("2", "2")));
         assert!(!refused.is_held(("cn=ann", "new"), &state("1", "1")));
         tokio::time::advance(SURE_HOLD - UNSURE_HOLD).await;
-        assert!(refused.is_held(LOGIN, &state("1", "2")));
+        assert!(refused.is_held((DN, PASSWORD), &state("1", "2")));
         tokio::time::advance(UNSURE_HOLD).await;
-        assert!(!refused.is_held(LOGIN, &state("1", "1")));
+        assert!(!refused.is_held((DN, PASSWORD), &state("1", "1")));
     }
 
     #[tokio::test(start_paused = true)]
     async fn without_the_time_of_the_password_it_takes_two_refusals_and_lasts_an_hour() {
         let refused = RefusedPasswords::new();
         for is_held in [false, true] {
-            refused.note(LOGIN, state("", "1"), PasswordVerdict::MaybeWrong);
-            assert_eq!(refused.is_held(LOGIN, &state("", "1")), is_held);
+            refused.note((DN, PASSWORD), state("", "1"), PasswordVerdict::MaybeWrong);
+            assert_eq!(refused.is_held((DN, PASSWORD), &state("", "1")), is_held);
         }
-        assert!(!refused.is_held(LOGIN, &state("", "2")));
+        assert!(!refused.is_held((DN, PASSWORD), &state("", "2")));
         tokio::time::advance(UNSURE_HOLD).await;
-        assert!(!refused.is_held(LOGIN, &state("", "1")));
+        assert!(!refused.is_held((DN, PASSWORD), &state("", "1")));
     }
 
     #[test]
@@ -168,7 +169,7 @@ mod tests {
             ..state("1", "1")
         };
         let refused = RefusedPasswords::new();
-        refused.note(LOGIN, locked, PasswordVerdict::MaybeWrong);
-        assert!(!refused.is_held(LOGIN, &state("1", "1")));
+        refused.note((DN, PASSWORD), locked, PasswordVerdict::MaybeWrong);
+        assert!(!refused.is_held((DN, PASSWORD), &state("1", "1")));
     }
 }

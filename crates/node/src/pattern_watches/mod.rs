@@ -358,7 +358,11 @@ impl<K: Watched> Component for Watches<K> {
     }
 
     fn metrics(&self, out: &mut Metrics, _: Now) {
-        out.counter(K::MESSAGES.0, K::MESSAGES.1, &self.sent);
-        out.gauge(K::WATCHES.0, K::WATCHES.1, self.state.lock().watches.len());
+        out.counter(K::MESSAGES_METRIC, K::MESSAGES_HELP, &self.sent);
+        out.gauge(
+            K::WATCHES_METRIC,
+            K::WATCHES_HELP,
+            self.state.lock().watches.len(),
+        );
     }
 }

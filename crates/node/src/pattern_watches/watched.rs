@@ -22,10 +22,14 @@ pub enum Kind {
 pub trait Watched: Clone + Ord + Debug + Send + 'static {
     /// Its kind.
     const KIND: Kind;
-    /// Name and help text of the metric for messages.
-    const MESSAGES: (&'static str, &'static str);
-    /// Name and help text of the metric for watches.
-    const WATCHES: (&'static str, &'static str);
+    /// Name of the metric for messages.
+    const MESSAGES_METRIC: &'static str;
+    /// Its help text.
+    const MESSAGES_HELP: &'static str;
+    /// Name of the metric for watches.
+    const WATCHES_METRIC: &'static str;
+    /// Its help text.
+    const WATCHES_HELP: &'static str;
 
     /// Namespace, group and name.
     fn parts(&self) -> [&str; 3];
@@ -39,12 +43,10 @@ pub trait Watched: Clone + Ord + Debug + Send + 'static {
 
 impl Watched for ServiceKey {
     const KIND: Kind = Kind::Services;
-    const MESSAGES: (&'static str, &'static str) = (
-        "rollcall_fuzzy_messages_sent",
-        "Messages to clients that watch services by a pattern",
-    );
-    const WATCHES: (&'static str, &'static str) =
-        ("rollcall_fuzzy_watches", "Watches of services by a pattern");
+    const MESSAGES_METRIC: &'static str = "rollcall_fuzzy_messages_sent";
+    const MESSAGES_HELP: &'static str = "Messages to clients that watch services by a pattern";
+    const WATCHES_METRIC: &'static str = "rollcall_fuzzy_watches";
+    const WATCHES_HELP: &'static str = "Watches of services by a pattern";
 
     fn parts(&self) -> [&str; 3] {
         [self.namespace(), self.group(), self.name()]
@@ -65,14 +67,10 @@ impl Watched for ServiceKey {
 
 impl Watched for ConfigurationKey {
     const KIND: Kind = Kind::Configurations;
-    const MESSAGES: (&'static str, &'static str) = (
-        "rollcall_fuzzy_configuration_messages_sent",
-        "Messages to clients that watch configurations by a pattern",
-    );
-    const WATCHES: (&'static str, &'static str) = (
-        "rollcall_fuzzy_configuration_watches",
-        "Watches of configurations by a pattern",
-    );
+    const MESSAGES_METRIC: &'static str = "rollcall_fuzzy_configuration_messages_sent";
+    const MESSAGES_HELP: &'static str = "Messages to clients that watch configurations by a pattern";
+    const WATCHES_METRIC: &'static str = "rollcall_fuzzy_configuration_watches";
+    const WATCHES_HELP: &'static str = "Watches of configurations by a pattern";
 
     fn parts(&self) -> [&str; 3] {
         [self.namespace(), self.group(), self.data_id()]

@@ -21,8 +21,10 @@ use crate::ask_members::Asker;
 pub const PATIENCE: Duration = Duration::from_secs(2);
 /// Pause between two rounds of requests.
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
-/// Shortest and longest time limit for one answer. Within these bounds, the limit is half of `patience`.
-const ANSWER_LIMITS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
+/// Shortest time limit for one response.
+const MIN_RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Longest one. Within these bounds, the limit is half of `patience`.
+const MAX_RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Largest number of differences in a result.
 const MAX_LISTED: usize = 1_000;
 
@@ -64,7 +66,7 @@ pub async fn compare(
     asker: impl FnOnce(Duration) -> Result<Asker, reqwest::Error>,
 ) -> Comparison {
     let until = Instant::now() + patience;
-    let limit = (patience / 2).clamp(ANSWER_LIMITS.0, ANSWER_LIMITS.1);
+    let limit = (patience / 2).clamp(MIN_RESPONSE_TIMEOUT, MAX_RESPONSE_TIMEOUT);
     let asker = match asker(limit) {
         Ok(asker) => asker,
         Err(error) => return Comparison::of(Round::without(addresses, &error)),

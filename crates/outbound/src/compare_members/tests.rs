@@ -161,5 +161,5 @@ async fn nodes_that_take_connections_and_say_nothing_cost_one_wait_together() {
     assert_eq!(found.verdict, Verdict::Unknown, "{found:?}");
     assert!(found.nodes.iter().all(|node| node.error.is_some()), "{found:?}");
     let waited = begun.elapsed();
-    assert!(waited < PATIENCE + 2 * ANSWER_LIMITS.0, "{waited:?}");
+    assert!(waited < PATIENCE + 2 * MIN_RESPONSE_TIMEOUT, "{waited:?}");
 }

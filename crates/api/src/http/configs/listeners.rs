@@ -50,8 +50,10 @@ const FIELD: char = '\u{2}';
 const END: char = '\u{1}';
 /// Time by which an answer comes before the client gives up.
 const MARGIN: Duration = Duration::from_millis(500);
-/// Shortest and longest wait.
-const WAITS: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(120));
+/// Shortest wait.
+const MIN_POLL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Longest wait.
+const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A configuration as a client of 1.x knows it.
 struct Known<'a> {
@@ -166,7 +168,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     }
     let timeout = Duration::from_millis(timeout)
         .saturating_sub(MARGIN)
-        .clamp(WAITS.0, WAITS.1);
+        .clamp(MIN_POLL_TIMEOUT, MAX_POLL_TIMEOUT);
     let changed = tokio::time::timeout(timeout, changed).await;
     waiting.answered();
     // The right may have ended during the wait.

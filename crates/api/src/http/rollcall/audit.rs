@@ -16,8 +16,10 @@ handlers! {
     LIST: waits list -> Json, "Returns entries of the audit log", optional "contains limit aggregation";
 }
 
-/// Usual and largest number of entries in an answer.
-const LIMITS: (usize, usize) = (100, 5_000);
+/// Usual number of entries in a response.
+const DEFAULT_ENTRIES: usize = 100;
+/// Largest number of entries in a response.
+const MAX_ENTRIES: usize = 5_000;
 
 /// GET: the newest `limit` entries that have the text `contains`. With `aggregation=false`, only those of this node.
 ///
@@ -29,12 +31,14 @@ async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         params.choice("aggregation", true)?,
     );
     let limit = match params.get("limit") {
-        None => LIMITS.0,
+        None => DEFAULT_ENTRIES,
         Some(given) => given
             .parse()
             .ok()
-            .filter(|limit| (1..=LIMITS.1).contains(limit))
-            .ok_or_else(|| HttpFailure::unfit("limit", given, &format!("a number from 1 to {}", LIMITS.1)))?,
+            .filter(|limit| (1..=MAX_ENTRIES).contains(limit))
+            .ok_or_else(|| {
+                HttpFailure::unfit("limit", given, &format!("a number from 1 to {}", MAX_ENTRIES))
+            })?,
     };
     let (application, wanted) = (app.application().clone(), text.to_owned());
     app.application().audit().flush().await;

@@ -6,8 +6,10 @@ use super::error::{Character, SyntaxError, short};
 
 /// Largest number of nodes in a text that is checked. The parser builds a tree.
 const NODES: u32 = 100_000;
-/// Largest number of attributes in a text that is checked, and in one of its elements: the parser compares each pair.
-const ATTRIBUTES: (usize, usize) = (200_000, 256);
+/// Largest number of attributes in a text that is checked.
+const MAX_ATTRIBUTES: usize = 200_000;
+/// The same for one element: the parser compares each pair.
+const MAX_ELEMENT_ATTRIBUTES: usize = 256;
 /// Largest length to which the entities of a text that is checked may grow, in bytes.
 const EXPANDED: usize = 16 << 20;
 /// The parser lets one reference cause this many others.
@@ -58,7 +60,7 @@ fn is_too_costly(text: &str) -> bool {
     let expanded = declared
         .saturating_mul(NESTED_REFERENCES)
         .saturating_mul(text.matches('&').count());
-    in_all > ATTRIBUTES.0 || in_one > ATTRIBUTES.1 || expanded > EXPANDED
+    in_all > MAX_ATTRIBUTES || in_one > MAX_ELEMENT_ATTRIBUTES || expanded > EXPANDED
 }
 
 /// Counts the values in quotes up to the end of a tag.
