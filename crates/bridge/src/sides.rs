@@ -89,7 +89,7 @@ pub(crate) fn is_account(subject: &Subject) -> bool {
 /// replace a setting, since that is all that a Nacos has which has lost its data.
 pub(crate) fn follows_nacos(link: &Link, key: &RecordKey, presence: Presence) -> bool {
     let changed_at = match link.app.executor().node().registry().record_op(key) {
-        Some(RowOp::Record { stamp, .. }) => stamp.time >> 16,
+        Some(RowOp::Record { stamp, .. }) => stamp.millis().0,
         _ => 0,
     };
     presence != Presence::OnlyHere && changed_at < link.bridge.started

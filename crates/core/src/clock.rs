@@ -12,6 +12,9 @@ pub const SETTLING_TIME: Millis = Millis::secs(300);
 /// Largest lead of the hybrid clock that has an ordinary cause: members whose clocks differ, and starts from disk snapshots.
 /// A greater one is left from a wall clock that was wrong.
 const USUAL_LEAD: Millis = Millis::secs(120);
+/// Width of the counter in a hybrid time or the time of an event. The milliseconds are above it.
+const COUNTER_BITS: u32 = 16;
+const COUNTER_MASK: u64 = (1 << COUNTER_BITS) - 1;
 
 /// A point in time or a duration, in milliseconds. `core`, `distro` and `node` use no other type of time.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -121,12 +124,34 @@ pub struct Stamp {
     pub member: MemberId,
 }
 
+impl Stamp {
+    /// The time of the write, without the counter.
+    pub const fn millis(self) -> Millis {
+        millis(self.time)
+    }
+}
+
+/// A point in time or a duration in the unit of hybrid times and of the times of events.
+pub const fn ticks(time: Millis) -> u64 {
+    time.0 << COUNTER_BITS
+}
+
+/// Like [`ticks`], for a time from a request, which may be too large.
+pub const fn saturating_ticks(time: Millis) -> u64 {
+    time.0.saturating_mul(1 << COUNTER_BITS)
+}
+
+/// A hybrid time or the time of an event, without its counter.
+pub const fn millis(ticks: u64) -> Millis {
+    Millis(ticks >> COUNTER_BITS)
+}
+
 /// The time of an event: the wall time in the upper 48 bits, and below it the counter of a hybrid time, which puts the events
 /// of one millisecond in order.
 ///
 /// The hybrid time itself is no date. It goes ahead at each start from the disk snapshots, and stays ahead.
-pub(crate) fn event_time(wall: Millis, hybrid: u64) -> u64 {
-    wall.0 << 16 | hybrid & 0xffff
+pub fn event_time(wall: Millis, hybrid: u64) -> u64 {
+    ticks(wall) | hybrid & COUNTER_MASK
 }
 
 /// A hybrid logical clock. Each [`tick`](HybridClock::tick) is later than the one before, not earlier than
@@ -141,7 +166,7 @@ pub struct HybridClock {
 impl HybridClock {
     /// Returns a time greater than every time that `tick` has returned or `observe` has seen.
     pub fn tick(&self, now: Now) -> u64 {
-        let wall = self.fastest(now).0 << 16;
+        let wall = ticks(self.fastest(now));
         let mut last = self.last.load(Ordering::Relaxed);
         loop {
             let next = wall.max(last + 1);
@@ -157,7 +182,7 @@ impl HybridClock {
 
     /// The present hybrid time. Unlike [`tick`](HybridClock::tick), two calls may return the same.
     pub fn peek(&self, now: Now) -> u64 {
-        (self.fastest(now).0 << 16).max(self.last.load(Ordering::Relaxed))
+        ticks(self.fastest(now)).max(self.last.load(Ordering::Relaxed))
     }
 
     /// The present time for an event: the wall time, with the counter of the hybrid time.
@@ -204,14 +229,14 @@ impl HybridClock {
     /// The date of a hybrid time, without the lead that a wrong clock has left.
     pub fn date_of(&self, time: u64, now: Now) -> Millis {
         match self.has_unusual_lead(now) {
-            true => now.wall - self.wall(now).since(Millis(time >> 16)),
-            false => Millis(time >> 16),
+            true => now.wall - self.wall(now).since(millis(time)),
+            false => millis(time),
         }
     }
 
     /// True when a hybrid time is that of a write of this moment, as far as the clocks of members can tell.
     pub(crate) fn is_recent(&self, time: u64, now: Now) -> bool {
-        self.wall(now).since(Millis(time >> 16)) <= USUAL_LEAD
+        self.wall(now).since(millis(time)) <= USUAL_LEAD
     }
 
     fn fastest(&self, now: Now) -> Millis {
@@ -225,7 +250,7 @@ impl HybridClock {
     /// Clients get this time as `lastRefTime`. So a client that moves to a member with a slow clock does not get an
     /// older time than before.
     pub fn wall(&self, now: Now) -> Millis {
-        Millis(self.fastest(now).0.max(self.last.load(Ordering::Relaxed) >> 16))
+        self.fastest(now).max(millis(self.last.load(Ordering::Relaxed)))
     }
 }
 
@@ -238,6 +263,15 @@ mod tests {
 
     fn at(mono: u64, wall: u64) -> Now {
         Now::at(Millis(mono), Millis(wall))
+    }
+
+    #[test]
+    fn the_counter_is_in_the_lower_16_bits() {
+        assert_eq!(ticks(Millis(3)), 0x3_0000);
+        assert_eq!(millis(0x3_ffff), Millis(3));
+        assert_eq!(event_time(Millis(3), 0x9_8001), 0x3_8001);
+        assert_eq!(saturating_ticks(Millis(3)), 0x3_0000);
+        assert_eq!(saturating_ticks(Millis(1 << 48)), u64::MAX);
     }
 
     #[test]

@@ -210,9 +210,8 @@ impl Orphans {
         was_removed: impl Fn(MemberId, Millis) -> bool,
         turn: &mut Turn<'_>,
     ) {
-        let is_removed = |(client, ..): &(ClientId, _, _), stamp: &mut Stamp| {
-            was_removed(client.origin, Millis(stamp.time >> 16))
-        };
+        let is_removed =
+            |(client, ..): &(ClientId, _, _), stamp: &mut Stamp| was_removed(client.origin, stamp.millis());
         let removed: Vec<_> = self.only_on_disk.lock().extract_if(.., is_removed).collect();
         for ((client, service, hash), _) in removed {
             self.registry.drop_orphan(client, &service, hash, turn);

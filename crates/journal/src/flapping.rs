@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use rollcall_api_types::events::EventKind;
 use rollcall_core::events::{Cause, SET_BACK};
+use rollcall_core::{Millis, clock};
 
 use crate::record::Record;
 
 /// Number of events of one subject in a minute that are not merged.
 const FREE: u32 = 10;
-const MINUTE: u64 = 60_000 << 16;
+const MINUTE: u64 = clock::ticks(Millis::secs(60));
 /// Number of subjects whose events are counted. Subjects that share a slot reset each other's count.
 const N_SLOTS: usize = 16_384;
 /// Largest number of subjects that flap at a time. The events of further ones are not merged.

@@ -1,11 +1,12 @@
 //! The times of which a node lacks events.
 
+use rollcall_core::{Millis, clock};
 use serde::{Deserialize, Serialize};
 
 /// Largest number of gaps. With more, the two oldest become one.
 const MAX_GAPS: usize = 256;
 /// Gaps of one reason that are at most so far apart become one.
-const NEAR: u64 = 1_000 << 16;
+const NEAR: u64 = clock::ticks(Millis::secs(1));
 
 /// A time of which events may be missing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use rollcall_core::events::{Cause, Lapse, LapseReason, Recorder, SET_BACK};
-use rollcall_core::{Metrics, Millis, Now};
+use rollcall_core::{Metrics, Millis, Now, clock};
 use rollcall_platform::files::private_files::way_out;
 use rollcall_platform::metrics::counters;
 use tracing::{debug, info, warn};
@@ -22,7 +22,7 @@ use crate::live::LiveFeed;
 use crate::record::Record;
 use crate::search::{Finder, Found, Search};
 
-const SECOND: u64 = 1_000 << 16;
+const SECOND: u64 = clock::ticks(Millis::secs(1));
 /// Memory for the events that wait in the queue of the registry, in bytes.
 const QUEUE_BYTES: usize = 6 << 20;
 /// Number of events that are taken from the queue at a time.
@@ -165,9 +165,9 @@ impl Journal {
                     coverage.ends.max(ends)
                 };
                 if let Some(latest) = clocks.latest() {
-                    coverage.forget_after((latest.0 << 16) + SET_BACK);
+                    coverage.forget_after(clock::ticks(latest) + SET_BACK);
                 }
-                return intake.history.expire(clocks.cutoff(self.life).0 << 16);
+                return intake.history.expire(clock::ticks(clocks.cutoff(self.life)));
             }
         }
         recorder.wake_reader(); // The queue is not empty.
@@ -300,7 +300,7 @@ impl Journal {
 
     /// Finds events. Reads files, so call it on a thread for blocking work.
     pub fn search(&self, search: Search<'_>, Moment { time: now, clocks }: Moment) -> Found {
-        let oldest = clocks.cutoff(self.life).0 << 16;
+        let oldest = clock::ticks(clocks.cutoff(self.life));
         let (held, segments) = {
             let intake = self.intake.lock();
             let held = intake.for_streams.held().chain(intake.for_history.held());

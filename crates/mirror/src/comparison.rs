@@ -32,7 +32,7 @@ pub(crate) struct Difference {
 impl Difference {
     /// True when `stamp` is at least `age` old.
     fn has_aged(&mut self, stamp: Stamp, age: Millis, hybrid: Millis) -> bool {
-        let rest = (Millis(stamp.time >> 16) + age).since(hybrid);
+        let rest = (stamp.millis() + age).since(hybrid);
         if rest > Millis(0) {
             self.valid_for = Some(self.valid_for.map_or(rest, |known| known.min(rest)));
         }

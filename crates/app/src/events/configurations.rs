@@ -8,7 +8,7 @@ use rollcall_consensus::parts::notices::{Notice, NoticeKind};
 use rollcall_core::events::{
     Author, Cause, Change, ConfigurationChange, ConfigurationVersion, Event, Milestone, Provenance,
 };
-use rollcall_core::{ConfigurationKey, MemberId, limits};
+use rollcall_core::{ConfigurationKey, MemberId, Millis, clock, limits};
 use rollcall_node::Node;
 use smol_str::format_smolstr;
 
@@ -55,7 +55,7 @@ pub(crate) fn record(node: &Node, recorded: &Recorded) {
     node.registry().events().record(Event {
         change: Change::Configuration(Box::new(change)),
         provenance: Provenance {
-            time: time << 16 | recorded.version & 0xffff,
+            time: clock::event_time(Millis(*time), recorded.version),
             by: Some(Arc::new(author)),
             ..Provenance::at(MemberId::default(), Cause::Operator)
         },
@@ -82,7 +82,7 @@ pub(crate) fn record_notice(node: &Node, number: u64, notice: Notice) {
     node.registry().events().record(Event {
         change: Change::Notice(Box::new(key), milestone, codes(&notice.details)),
         provenance: Provenance {
-            time: notice.time << 16 | number & 0xffff,
+            time: clock::event_time(Millis(notice.time), number),
             by: Some(Arc::new(author)),
             ..Provenance::at(MemberId::default(), Cause::Operator)
         },

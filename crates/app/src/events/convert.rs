@@ -5,6 +5,7 @@ use rollcall_api_types::events::{
 };
 use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, Span, Time, U64};
 use rollcall_consensus::parts::configurations::hex;
+use rollcall_core::clock;
 use rollcall_core::events::Cause as CoreCause;
 use rollcall_journal::{self as journal, Filter, Name, Record, Values};
 use rollcall_node::Subject;
@@ -101,7 +102,7 @@ pub fn cause(cause: CoreCause) -> Cause {
 
 /// The time of an event without its counter.
 pub(crate) fn time(of_event: u64) -> Time {
-    Time(of_event >> 16)
+    Time(clock::millis(of_event).0)
 }
 
 /// An event in the API.

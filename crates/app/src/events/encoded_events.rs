@@ -61,13 +61,14 @@ impl EncodedEvents {
 #[cfg(test)]
 pub(super) mod tests {
     use rollcall_api_types::events::EventKind;
+    use rollcall_core::{Millis, clock};
     use rollcall_journal::Subject;
 
     use super::*;
 
     pub(in crate::events) fn record(time: u64) -> Record {
         Record {
-            id: EventId::first_at(time << 16),
+            id: EventId::first_at(clock::ticks(Millis(time))),
             kind: EventKind::MemberDown,
             subject: Subject::Member("a\"\n:1".into()),
             cause: 0,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::events::{Event, EventFilter, EventSubject, Gap};
 use rollcall_api_types::{ColdSort, MissingMember, Time};
-use rollcall_core::Millis;
+use rollcall_core::{Millis, clock};
 use rollcall_journal::{EventId, Found, Record, Search};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
@@ -66,7 +66,7 @@ impl EventSearch {
     ) -> Option<T> {
         let filter = convert::filter(&self.filter).ok()?;
         let (journal, exec) = (app.events().clone(), app.executor().clone());
-        let shifted = |time: Time| time.0.saturating_mul(1 << 16);
+        let shifted = |time: Time| clock::saturating_ticks(Millis(time.0));
         let times: Vec<_> = self
             .times
             .iter()

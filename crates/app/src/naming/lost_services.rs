@@ -11,7 +11,7 @@ use rollcall_api_types::Time;
 use rollcall_api_types::events::EventKind;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::RecordKey;
-use rollcall_core::{Registry, ServiceKey};
+use rollcall_core::{Millis, Registry, ServiceKey, clock};
 use rollcall_journal::{Filter, Record, Search};
 
 use crate::events::convert;
@@ -19,9 +19,9 @@ use crate::events::event_journal::EventJournal;
 use crate::naming::rows::has_instances;
 
 /// Time for which a loss is a problem, in the unit of events.
-const LOSS_TTL: u64 = (24 * 3_600_000) << 16;
+const LOSS_TTL: u64 = clock::ticks(Millis::secs(24 * 3600));
 /// An event may reach the journal so long after its time.
-const LATE: u64 = 15_000 << 16;
+const LATE: u64 = clock::ticks(Millis::secs(15));
 /// Largest number of losses that are kept. The newest stay.
 const KEPT_MAX: usize = 2_000;
 /// Largest number of empty services that one search looks at, the newest first.
@@ -112,5 +112,5 @@ fn is_dismissed(registry: &Registry, service: &ServiceKey, lost_at: u64) -> bool
     let written = registry.record_op(&RecordKey::Service(service.clone()));
     written
         .and_then(|op| op.version())
-        .is_some_and(|stamp| stamp.time >> 16 >= lost_at >> 16)
+        .is_some_and(|stamp| stamp.millis() >= clock::millis(lost_at))
 }

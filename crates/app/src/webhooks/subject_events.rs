@@ -3,7 +3,7 @@
 use rollcall_api_types::Time;
 use rollcall_api_types::events::EventKind;
 use rollcall_api_types::webhooks::WebhookEventType;
-use rollcall_core::Millis;
+use rollcall_core::{Millis, clock};
 use rollcall_journal::{self as journal, Filter, Record, Search};
 use rollcall_webhooks::payload::{
     self, Event, InstanceChange, MAX_CHANGES, MemberData, Payload, ServiceData, Why,
@@ -131,7 +131,7 @@ fn search(
     let deadline = app.executor().now().mono + SEARCH_TIME;
     let found = app.events().search(Search {
         filter: &filter,
-        times: &[since << 16..=app.events().horizon()],
+        times: &[clock::ticks(Millis(since))..=app.events().horizon()],
         before: None,
         limit,
         accepts: &mut |record| match (subject, &record.subject) {

@@ -235,9 +235,7 @@ async fn registered(
         ..InstancesQuery::default()
     };
     let rank = |row: &RowDetails| {
-        let since = row
-            .since
-            .map_or(Millis(row.shown.stamp.time >> 16), |(time, _)| time);
+        let since = row.since.map_or(row.shown.stamp.millis(), |(time, _)| time);
         (instance::state_of(row) == ExplainedState::Up, Reverse(since))
     };
     let (sender, now) = (sender.clone(), app.executor().now());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use smol_str::{SmolStr, format_smolstr};
 
-use crate::clock::Millis;
+use crate::clock::{self, Millis};
 use crate::member_id::MemberId;
 use crate::model::host::without_brackets;
 use crate::model::instance::RowKey;
@@ -173,7 +173,7 @@ impl Since {
 
     /// Wall time and cause. `None` for a row that this member has loaded at its start, and that has not changed since.
     pub fn get(self) -> Option<(Millis, Cause)> {
-        (self.0 != 0).then(|| (Millis(self.0 >> 16), Cause::from_code(self.0 as u8)))
+        (self.0 != 0).then(|| (clock::millis(self.0), Cause::from_code(self.0 as u8)))
     }
 }
 

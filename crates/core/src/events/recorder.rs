@@ -9,15 +9,16 @@ use std::task::Waker;
 
 use smol_str::SmolStr;
 
+use crate::clock::{self, Millis};
 use crate::events::event::Event;
 use crate::member_id::MemberId;
 use crate::metrics::{Count, Metrics};
 use crate::sync::Mutex;
 
 /// A write that arrives later than this gets the time of its arrival, because readers here have not seen it before.
-const LATE: u64 = 10_000 << 16;
+const LATE: u64 = clock::ticks(Millis::secs(10));
 /// So does a write that is dated further ahead than this, because the clock of its member is wrong.
-const AHEAD: u64 = 2_000 << 16;
+const AHEAD: u64 = clock::ticks(Millis::secs(2));
 /// An event that is dated further ahead than this has happened before the clock was set back.
 pub const SET_BACK: u64 = 2 * AHEAD;
 /// Number of slots for the times of the last events.

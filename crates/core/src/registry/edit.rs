@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use foldhash::fast::FixedState;
 use hashbrown::HashSet;
 
-use crate::clock::{Millis, Now, Stamp};
+use crate::clock::{self, Millis, Now, Stamp};
 use crate::events::{self, Cause, InstanceView, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
@@ -327,7 +327,7 @@ impl Registry {
             }
         } else if !was_usable && !had_rows && edit.service.view().is_empty() {
             // The first instances of the service are of no use from their start.
-            let time = last.map(|last| Millis(last.time >> 16));
+            let time = last.map(|last| clock::millis(last.time));
             edit.rows.unusable_since = edit.rows.unusable_since.or(time);
         }
         visible_changes

@@ -1,6 +1,6 @@
 //! Makes events of the changes of rows and records.
 
-use crate::clock::{Millis, Now};
+use crate::clock::{self, Millis, Now};
 use crate::events::{Cause, Change, Event, InstanceView, OverrideChange, Provenance, Recorder, Since};
 use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
@@ -97,7 +97,7 @@ impl Registry {
         if has_new_state && let Some(row) = rows.find_mut(hash) {
             row.since = Since::new(provenance.time, provenance.cause);
         }
-        rows.changed_at = Some(Millis(provenance.time >> 16));
+        rows.changed_at = Some(clock::millis(provenance.time));
         provenance
     }
 
@@ -112,7 +112,7 @@ impl Registry {
         now: Now,
     ) {
         let (hash, is_empty) = (service.stable_hash(), rows.n_usable == 0);
-        rows.unusable_since = is_empty.then_some(Millis(last.time >> 16));
+        rows.unusable_since = is_empty.then_some(clock::millis(last.time));
         let was_emptied = self.events.set_emptied(hash, is_empty);
         if is_empty || was_emptied || had_rows {
             let service = service.clone();

@@ -311,7 +311,7 @@ impl Registry {
         }
         // If that time is long past, the clock of this new process may be wrong. But the doubt must not last longer than
         // the record was ever meant to.
-        let is_brief = stored.is_none_or(|stored| time <= Millis(stored.stamp.time >> 16) + SETTLING_TIME);
+        let is_brief = stored.is_none_or(|stored| time <= stored.stamp.millis() + SETTLING_TIME);
         let present = self.clock.cluster_time(now);
         time <= present && (is_brief || present < time + SETTLING_TIME)
     }

@@ -51,7 +51,7 @@ impl TombstoneExpiry {
     }
 
     pub(super) fn has_expired(&self, stamp: Stamp) -> bool {
-        let (written, wall) = (Millis(stamp.time >> 16), self.now.earliest());
+        let (written, wall) = (stamp.millis(), self.now.earliest());
         // A wrong clock can leave the hybrid clock years ahead. That must neither age earlier stamps nor preserve later ones.
         let present = if written > wall { self.hybrid } else { wall };
         present.since(written) > self.life

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use rollcall_core::{MemberId, Now};
+use rollcall_core::{MemberId, Millis, Now, clock};
 use smol_str::SmolStr;
 
 use crate::engine::Engine;
@@ -154,7 +154,7 @@ impl Engine {
         if self.this.config.faults.has(Fault::ReusedEpoch) || !self.this.identity.raise_epoch(at_least) {
             return;
         }
-        self.this.registry.clock().observe(at_least << 16);
+        self.this.registry.clock().observe(clock::ticks(Millis(at_least)));
         for id in self.peers.all().keys() {
             turn.push(Effect::Redial(*id));
         }

@@ -3,6 +3,7 @@
 //! A member that was cut off shows orphans that their living member has withdrawn since. A closed connection leaves no
 //! tombstone, so only the time of a registration tells that its absence here is no gap.
 
+use rollcall_core::clock;
 use rollcall_core::registry::ClientId;
 
 use crate::message::Op;
@@ -61,7 +62,7 @@ impl RegistrationTimes {
     /// set back, an earlier process may have used the same times.
     pub(crate) fn covers(&self, client: ClientId, time: u64) -> bool {
         let is_within = |span: Span| (span.first..=span.last).contains(&time);
-        client.number >> 16 >= self.epoch && self.verified.is_some_and(is_within)
+        clock::millis(client.number).0 >= self.epoch && self.verified.is_some_and(is_within)
     }
 }
 

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use rollcall_core::registry::Source;
 use rollcall_core::sync::Mutex;
-use rollcall_core::{MemberId, Millis, Now, Registry};
+use rollcall_core::{MemberId, Millis, Now, Registry, clock};
 
 use crate::config::DistroConfig;
 use crate::disk_format::DiskSnapshotPart;
@@ -181,7 +181,7 @@ impl DiskSnapshotLoader {
             // Members may have written after they began their last disk snapshots. Writes from now on must be newer.
             let apart = MAX_INTERVALS_BEHIND * self.config.copy_period.max(MAX_WRITE_BACKOFF).0;
             let lost_by = begun.hybrid + Millis(apart);
-            self.registry.clock().observe(lost_by.0 << 16);
+            self.registry.clock().observe(clock::ticks(lost_by));
             let mut progress = self.progress.lock();
             progress.begun = Some(begun.hybrid).filter(|rank| rank.0 > 0);
             progress.is_apart = begun.hybrid < begun.wall;

@@ -226,9 +226,7 @@ fn read(database: &Database, expiry: TombstoneExpiry, modified: Millis) -> Resul
             kind: kind_of(key.value()),
             error,
         })?;
-        since = op
-            .version()
-            .map_or(since, |stamp| since.min(Millis(stamp.time >> 16)));
+        since = op.version().map_or(since, |stamp| since.min(stamp.millis()));
         if value.value().get(CHECKSUM..).is_some_and(is_outdated) {
             contents.outdated.push(key.value().to_vec());
             contents.converted.extend(encoded(std::slice::from_ref(&op)));
