@@ -10,17 +10,19 @@ use rollcall_platform::ip_network::Network;
 use crate::error::ValueError;
 
 /// Longest time that a key accepts. A longer time is most likely a mistake.
-const LONGEST: (&str, Millis) = ("720h", Millis::secs(720 * 3600));
+const LONGEST: Millis = Millis::secs(720 * 3600);
+/// The same, as errors show it.
+const LONGEST_TEXT: &str = "720h";
 
 /// Reads a time: a whole number and `ms`, `s`, `m`, `h` or `d`, at most 30 days.
 ///
 /// # Errors
 /// The rule that the text breaks.
 pub fn time(text: &str) -> Result<Millis, ValueError> {
-    time_up_to(text, LONGEST)
+    time_up_to(text, LONGEST_TEXT, LONGEST)
 }
 
-fn time_up_to(text: &str, longest: (&'static str, Millis)) -> Result<Millis, ValueError> {
+fn time_up_to(text: &str, longest: &'static str, most: Millis) -> Result<Millis, ValueError> {
     let rule = || {
         ValueError::Malformed(
             text.into(),
@@ -41,7 +43,6 @@ fn time_up_to(text: &str, longest: (&'static str, Millis)) -> Result<Millis, Val
     if number.is_empty() {
         return Err(rule());
     }
-    let (longest, most) = longest;
     let number = number.parse::<u64>().ok(); // `None` when the number is too large.
     number
         .and_then(|number| number.checked_mul(factor))
@@ -66,7 +67,7 @@ pub(crate) const LONGEST_RETENTION: Millis = Millis::secs(36_500 * 86_400);
 /// # Errors
 /// The rule that the text breaks.
 pub fn retention(text: &str) -> Result<Millis, ValueError> {
-    above_zero(time_up_to(text, ("36500d", LONGEST_RETENTION))?)
+    above_zero(time_up_to(text, "36500d", LONGEST_RETENTION)?)
 }
 
 fn above_zero(time: Millis) -> Result<Millis, ValueError> {

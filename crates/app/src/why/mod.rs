@@ -15,7 +15,6 @@ use rollcall_api_types::events::{
 };
 use rollcall_api_types::naming::{InstanceInfo, InstancesQuery, ServiceSelector, SubscriberInfo};
 use rollcall_api_types::{ApiError, ColdSort, Name, Page, Time};
-use rollcall_core::Millis;
 use rollcall_core::registry::RowDetails;
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use foldhash::fast::FixedState;
 use hashbrown::HashSet;
 
-use crate::clock::{self, Millis, Now, Stamp};
+use crate::clock::{self, Now, Stamp};
 use crate::events::{self, Cause, InstanceView, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};

@@ -1,6 +1,6 @@
 //! Makes events of the changes of rows and records.
 
-use crate::clock::{self, Millis, Now};
+use crate::clock::{self, Now};
 use crate::events::{Cause, Change, Event, InstanceView, OverrideChange, Provenance, Recorder, Since};
 use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
