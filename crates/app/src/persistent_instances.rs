@@ -128,14 +128,15 @@ pub async fn deregister(
     port: u16,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
-    remove(app, service, (ip, port), Cause::Deregistered, by).await
+    remove(app, service, ip, port, Cause::Deregistered, by).await
 }
 
 /// Does the same as [`deregister`], with this cause in the event.
 pub(crate) async fn remove(
     app: &Application,
     service: &ServiceKey,
-    (ip, port): (&str, u16),
+    ip: &str,
+    port: u16,
     cause: Cause,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {

@@ -187,7 +187,7 @@ impl Responder {
             }
             Err(Rejection::Error(metadata, edns, code)) => {
                 self.metrics.note_response(transport, code, false);
-                response::write_error((&metadata, edns), code, &self.zone, out);
+                response::write_error(&metadata, edns, code, &self.zone, out);
                 return Some(out);
             }
         };
@@ -197,7 +197,7 @@ impl Responder {
             (Transport::Udp, None) => MIN_UDP_SIZE,
         };
         let form = self.upgrade.address_form(now.mono);
-        let mut response = Response::new(&query, (&self.zone, form), limit, out);
+        let mut response = Response::new(&query, &self.zone, form, limit, out);
         let mut code = self.answer(&query, transport, now, sample, &mut response);
         if !response.has_answers() && matches!(code, ResponseCode::NoError | ResponseCode::NXDomain) {
             response.add_negative_soa();

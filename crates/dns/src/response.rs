@@ -62,7 +62,8 @@ impl<'a> Response<'a> {
     /// Begins the response to `query`. It will have at most `limit` bytes, which must be 512 or more.
     pub(crate) fn new(
         query: &Query<'_>,
-        (zone, form): (&'a ZoneFormat, AddressForm),
+        zone: &'a ZoneFormat,
+        form: AddressForm,
         limit: u16,
         out: &'a mut Vec<u8>,
     ) -> Self {
@@ -258,7 +259,8 @@ impl<'a> Response<'a> {
 /// Writes a response without a question, for a query that is not understood. Without the EDNS record, a sender that has one
 /// would conclude that the server lacks EDNS (RFC 6891, section 7).
 pub(crate) fn write_error(
-    (query, edns): (&Metadata, Option<Edns>),
+    query: &Metadata,
+    edns: Option<Edns>,
     code: ResponseCode,
     zone: &ZoneFormat,
     out: &mut Vec<u8>,

@@ -340,7 +340,7 @@ impl Node {
             Some(Awaited::Push(service, clusters)) => {
                 let outcome = if is_ok { Outcome::Acked } else { Outcome::Refused };
                 self.pushes
-                    .ended((id, request_id), (&service, &clusters), outcome, turn);
+                    .ended(id, request_id, &service, &clusters, outcome, turn);
             }
             Some(Awaited::Watch(Kind::Services, pattern)) => {
                 self.watches.answered(id, request_id, pattern, is_ok, turn);
@@ -350,7 +350,7 @@ impl Node {
                     .answered(id, request_id, pattern, is_ok, turn);
             }
             Some(Awaited::Configuration(key)) => {
-                self.configurations.answered((id, request_id), &key, is_ok, turn);
+                self.configurations.answered(id, request_id, &key, is_ok, turn);
             }
             Some(Awaited::Confirmation) => self.deregistrations.confirmed(&connection, turn),
             Some(Awaited::Move) => self.moves.answered(request_id, turn),

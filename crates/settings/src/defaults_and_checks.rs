@@ -254,8 +254,8 @@ fn form_limit(metadata_limit: usize) -> usize {
 
 /// Checks pairs of settings of which one must be above the other. Leaves out settings that are switched off.
 fn order(draft: &Draft, node: &NodeConfig) -> Result<(), ConfigError> {
-    let above = |key, value, other, least| in_order(draft, (key, value), value > least, (other, least));
-    let at_least = |key, value, other, least| in_order(draft, (key, value), value >= least, (other, least));
+    let above = |key, value, other, least| in_order(draft, key, value, value > least, other, least);
+    let at_least = |key, value, other, least| in_order(draft, key, value, value >= least, other, least);
     above("drop_after", node.drop_after, "detect_after", node.detect_after)?;
     above(
         "probe_interval",
@@ -290,9 +290,8 @@ fn order(draft: &Draft, node: &NodeConfig) -> Result<(), ConfigError> {
     {
         at_least("push_window_max", node.push_window_max, "push_delay", delay)?;
     }
-    let at_least = |key, value: usize, other, least: usize| {
-        in_order(draft, (key, value), value >= least, (other, least))
-    };
+    let at_least =
+        |key, value: usize, other, least: usize| in_order(draft, key, value, value >= least, other, least);
     if node.connection_limit > 0 && node.connection_limit_per_ip > 0 {
         at_least(
             "connection_limit",
@@ -312,9 +311,11 @@ fn order(draft: &Draft, node: &NodeConfig) -> Result<(), ConfigError> {
 /// Refuses two settings that are not in order. The error names the setting that was given.
 fn in_order<T: Display + PartialEq>(
     draft: &Draft,
-    (key, value): (&str, T),
+    key: &str,
+    value: T,
     is_so: bool,
-    (other, least): (&str, T),
+    other: &str,
+    least: T,
 ) -> Result<(), ConfigError> {
     if is_so {
         return Ok(());

@@ -120,10 +120,7 @@ impl HttpApp {
             return (Some(route.path), response);
         };
         record.route = route.path;
-        let response = match self
-            .handle((route, operation), &in_path, parts, body, record)
-            .await
-        {
+        let response = match self.handle(route, operation, &in_path, parts, body, record).await {
             Ok(success) => {
                 if let Reply::Failed(code, _) = &success {
                     record.error = Some(code.cast_signed());
@@ -201,7 +198,8 @@ impl HttpApp {
 
     async fn handle(
         &self,
-        (route, operation): (&Route, &Operation),
+        route: &Route,
+        operation: &Operation,
         in_path: &[(&'static str, &str)],
         parts: &Parts,
         body: impl RequestBody,
@@ -302,7 +300,7 @@ impl HttpApp {
         });
         admitted.map_err(HttpFailure::from).inspect_err(|failure| {
             if let Some(params) = params {
-                refusals::note(self, (operation, params), (&identity, from), failure);
+                refusals::note(self, operation, params, &identity, from, failure);
             }
         })
     }

@@ -21,8 +21,10 @@ const SDK_HEADERS: [&str; 2] = ["client-version", "long-pulling-timeout"];
 #[cold]
 pub(super) fn note(
     app: &HttpApp,
-    (operation, params): (&Operation, &Params),
-    (identity, from): (&Identity, IpAddr),
+    operation: &Operation,
+    params: &Params,
+    identity: &Identity,
+    from: IpAddr,
     failure: &HttpFailure,
 ) {
     if !operation.handler.is_daily {
@@ -45,7 +47,7 @@ pub(super) fn note(
 /// Does the same for a request that has passed admission control.
 pub(super) fn note_admitted(app: &HttpApp, operation: &Operation, params: &Params, failure: &HttpFailure) {
     let sender = params.sender();
-    note(app, (operation, params), (&sender.identity, sender.from), failure);
+    note(app, operation, params, &sender.identity, sender.from, failure);
 }
 
 /// Tells the node of a client that is refused for its credentials or permissions.

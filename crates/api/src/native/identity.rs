@@ -47,7 +47,8 @@ pub(super) fn check_origin(
     app: &HttpApp,
     parts: &Parts,
     identity: &Identity,
-    (verb, surface): (Verb, Surface<'_>),
+    verb: Verb,
+    surface: Surface<'_>,
 ) -> Result<(), Failure> {
     let checked = match verb {
         Verb::Read | Verb::Subscribe => return Ok(()),

@@ -49,7 +49,7 @@ pub async fn release(
     let (namespace, name) = (new.namespace.as_str(), new.name.as_str());
     sender.check(Subject::AiResource { namespace, name })?;
     for service in &new.services {
-        endpoints::check_right(sender, Access::Read, service, (namespace, name))?;
+        endpoints::check_right(sender, Access::Read, service, namespace, name)?;
     }
     let (app, sender) = (app.clone(), sender.clone());
     to_the_end(async move {
@@ -170,7 +170,7 @@ async fn try_release(
             check_name_is_left(&location, name, &usage)?;
         }
     }
-    let edits = edits(app, (&location, entry), manifest.name(), writes);
+    let edits = edits(app, &location, entry, manifest.name(), writes);
     if new.kind == AiKind::Agent {
         check_owner(app, &edits, &new.name).await?;
     }
@@ -237,7 +237,7 @@ async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
         going.iter().flat_map(|version| location.parts(version)).collect();
     let mut writes = vec![(location.manifest(), rest)];
     writes.extend(parts.into_iter().map(|key| (key, None)));
-    let edits = edits(app, (location, Some(&entry)), &entry.name, writes);
+    let edits = edits(app, location, Some(&entry), &entry.name, writes);
     commit(app, sender, edits, ServiceChanges::new(app, sender, &usage, None)).await?;
     Ok(entry.name.clone())
 }
@@ -245,7 +245,8 @@ async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
 /// Gives each write its attributes and conditions. `entry` is the manifest that was read.
 fn edits(
     app: &Application,
-    (location, entry): (&Location, Option<&IndexEntry>),
+    location: &Location,
+    entry: Option<&IndexEntry>,
     name: &str,
     writes: Vec<Write>,
 ) -> Vec<BatchEdit> {

@@ -19,7 +19,8 @@ pub(super) fn check_right(
     sender: &Sender,
     access: Access,
     service: &ServiceKey,
-    (namespace, name): (&str, &str),
+    namespace: &str,
+    name: &str,
 ) -> Result<(), NodeError> {
     let may = is_own_service(service, AiKind::Mcp, namespace, name) || sender.scope.may(access, service);
     may.then_some(()).ok_or(Denial::NoRight.into())
@@ -32,7 +33,7 @@ pub async fn target(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
         .definition
         .target()
         .ok_or_else(|| AiError::NoService(entry.name.clone()))?;
-    check_right(sender, Access::Write, service, (&wanted.namespace, &entry.name))?;
+    check_right(sender, Access::Write, service, &wanted.namespace, &entry.name)?;
     Ok(service.clone())
 }
 
@@ -67,7 +68,7 @@ pub async fn holding(
     }
     services.retain(|service| {
         !registry.holders(service, row).is_empty()
-            && check_right(sender, Access::Write, service, (namespace, name)).is_ok()
+            && check_right(sender, Access::Write, service, namespace, name).is_ok()
     });
     Ok(services)
 }

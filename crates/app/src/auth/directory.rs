@@ -277,7 +277,8 @@ impl Directory {
     /// The same for a session that was begun with the machine token `name`, which was created at `created`.
     pub(super) fn machine_of_session(
         &self,
-        (name, created): (&str, u64),
+        name: &str,
+        created: u64,
         from: IpAddr,
         now: Millis,
     ) -> Result<Identity, Denial> {

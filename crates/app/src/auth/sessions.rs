@@ -158,7 +158,7 @@ impl Users {
             }
             match (subject.strip_prefix(OF_USER), subject.strip_prefix(OF_MACHINE)) {
                 (Some(name), _) => Ok(Identity::User(name.into(), session)),
-                (_, Some(name)) => directory.machine_of_session((name, since), from, now),
+                (_, Some(name)) => directory.machine_of_session(name, since, from, now),
                 _ if subject == OF_OPERATOR => Ok(Identity::TokenFile),
                 _ => Err(Denial::Invalid),
             }

@@ -48,7 +48,7 @@ impl Import<'_> {
                 return Err(NodeError::Denied(Denial::NoRight).into());
             }
             let copy = self
-                .copy_of(&key, (to, copied.group, copied.data_id), &mut rest)
+                .copy_of(&key, to, copied.group, copied.data_id, &mut rest)
                 .await?;
             items.extend(copy.map(|mut copy| {
                 copy.attributes.tags = None;
@@ -72,7 +72,9 @@ impl Import<'_> {
     pub(super) async fn copy_of(
         &self,
         key: &ConfigurationKey,
-        (to, group, data_id): (&str, Option<String>, Option<String>),
+        to: &str,
+        group: Option<String>,
+        data_id: Option<String>,
         room: &mut usize,
     ) -> Result<Option<Item>, ImportError> {
         let Some(release) = self.configurations.table().releases(key).formal().cloned() else {

@@ -206,7 +206,7 @@ async fn present(app: &Application, filter: Filter, paging: &Paging) -> Result<L
     let table = app.configurations().table.clone();
     let scan = move |_: &_, deadline| {
         (
-            picked(&table, &filter, after.as_ref(), (most, deadline)),
+            picked(&table, &filter, after.as_ref(), most, deadline),
             filter,
             deadline,
         )
@@ -243,7 +243,8 @@ fn picked(
     table: &Table,
     filter: &Filter,
     after: Option<&ConfigurationKey>,
-    (most, deadline): (usize, Instant),
+    most: usize,
+    deadline: Instant,
 ) -> (Vec<(ConfigurationKey, Releases)>, Option<ConfigurationKey>) {
     let (mut found, mut last) = (Vec::<(ConfigurationKey, Releases)>::new(), None);
     table.scan_after(filter.namespace.as_deref(), after, |key, releases| {
@@ -280,7 +281,7 @@ async fn removed(app: &Application, filter: Filter, paging: &Paging) -> Result<L
             let entry = change.entry;
             if (&entry.which, entry.what) == (&Which::Formal, What::Removed) && seen.insert(entry.key.clone())
             {
-                read = still_removed(rows, (&table, &filter), number, &entry).map(|item| items.extend(item));
+                read = still_removed(rows, &table, &filter, number, &entry).map(|item| items.extend(item));
             }
             if read.is_ok() && items.len() < limit && Instant::now() < deadline {
                 return ControlFlow::Continue(());
@@ -296,7 +297,8 @@ async fn removed(app: &Application, filter: Filter, paging: &Paging) -> Result<L
 /// The item for the removal with this number, if the filter picks it and nothing has come after it.
 fn still_removed(
     rows: &dyn ReadRows,
-    (table, filter): (&Table, &Filter),
+    table: &Table,
+    filter: &Filter,
     number: u64,
     removal: &Entry,
 ) -> Result<Option<ConfigurationSummary>, RowsError> {

@@ -142,7 +142,7 @@ impl<'a> Transfer<'a> {
             let key = key_of(&copied.from)?;
             check_readable(import.sender, &key)?;
             let copy = import
-                .copy_of(&key, (to, copied.group, copied.name), &mut room)
+                .copy_of(&key, to, copied.group, copied.name, &mut room)
                 .await?;
             let copy = copy.ok_or_else(|| not_found(&key, &Which::Formal))?;
             if !names.insert((copy.group.clone(), copy.data_id.clone())) {

@@ -330,7 +330,7 @@ pub async fn list(
             Answers { answers, missing }
         }
     };
-    Ok(merge(parts, (query.paging.limit, is_first), key_of))
+    Ok(merge(parts, query.paging.limit, is_first, key_of))
 }
 
 /// Asks a member for its part of a page.

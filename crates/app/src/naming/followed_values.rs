@@ -64,7 +64,7 @@ pub fn follow(
             Field::Metadata => over.metadata = values.metadata.clone(),
         };
         match aspect.differs(&values, Some(registered)) {
-            true => set_aspect(node, (service, &row, aspect), edit, &intent, turn)?,
+            true => set_aspect(node, service, &row, aspect, edit, &intent, turn)?,
             false => end_target(node, &Target::Row(service.clone(), row.clone(), aspect), turn)?,
         }
     }

@@ -123,12 +123,12 @@ impl Action {
     ) -> Result<(), NodeError> {
         let target = |aspect| Target::Row(service.clone(), row.clone(), aspect);
         let set = |aspect, edit: &dyn Fn(&mut Override), turn: &mut Turn<'_>| {
-            set_aspect(node, (service, row, aspect), edit, intent, turn)
+            set_aspect(node, service, row, aspect, edit, intent, turn)
         };
         match self {
             Action::Disable => set(Aspect::Disabled, &|over| over.enabled = false, turn),
             Action::Weight(weight) => set(Aspect::Weight, &|over| over.weight = *weight, turn),
-            Action::Quarantine => quarantine(node, (service, row), intent, turn),
+            Action::Quarantine => quarantine(node, service, row, intent, turn),
             Action::Reset(aspect) => end_target(node, &target(*aspect), turn),
             Action::Metadata(pairs, removed) => {
                 let edit = |over: &mut Override| {
@@ -138,7 +138,7 @@ impl Action {
                         .filter(|(key, _)| !removed.iter().any(|gone| gone == key));
                     over.metadata = Metadata::from_pairs(kept.cloned()).overlaid(pairs);
                 };
-                match edited(node, (service, row), edit) {
+                match edited(node, service, row, edit) {
                     Some((over, _)) if over.metadata.is_empty() => {
                         end_target(node, &target(Aspect::Metadata), turn)
                     }
@@ -263,7 +263,8 @@ pub async fn change(
     let intent = Intent::read(
         exec.node(),
         sender,
-        (change.reason.as_deref(), change.duration),
+        change.reason.as_deref(),
+        change.duration,
         exec.now(),
     )?;
     let (sender, is_dry_run, missing) = (sender.clone(), change.dry_run, no_match(selector));
@@ -285,7 +286,7 @@ pub async fn change(
         };
         let lending = lending::of_emptied(&exec, &sender.scope, &left);
         if !is_dry_run {
-            apply(&exec, &sender, (&action, &intent), &rows)?;
+            apply(&exec, &sender, &action, &intent, &rows)?;
         }
         let key = |(service, row): &Row| InstanceKey {
             service: names::name_of(service),
@@ -307,7 +308,8 @@ pub async fn change(
 fn apply(
     exec: &Executor,
     sender: &Sender,
-    (action, intent): (&Action, &Intent),
+    action: &Action,
+    intent: &Intent,
     rows: &[Row],
 ) -> Result<(), ApiError> {
     let by = sender.event_author(intent.reason.as_deref());

@@ -109,7 +109,8 @@ impl InstanceFilter {
         &self,
         reader: &Overrides<'_>,
         after: Option<&Place>,
-        (limit, deadline): (usize, Instant),
+        limit: usize,
+        deadline: Instant,
     ) -> (Vec<InstanceInfo>, Option<Place>) {
         let from = match after {
             Some((service, Some(_))) => service.clone(),
@@ -189,7 +190,7 @@ pub async fn list(
             sender: &sender,
             now,
         };
-        let (items, next) = filter.page(&reader, after.as_ref(), (limit, deadline));
+        let (items, next) = filter.page(&reader, after.as_ref(), limit, deadline);
         let is_whole = after.is_none() && next.is_none();
         Page {
             total: is_whole.then_some(items.len()).or_else(|| filter.total(&reader)),
@@ -209,7 +210,8 @@ pub async fn list(
 pub(crate) fn least_by<R: Ord + Copy>(
     node: &Node,
     sender: &Sender,
-    (query, most): (&InstancesQuery, usize),
+    query: &InstancesQuery,
+    most: usize,
     now: Now,
     rank: impl Fn(&RowDetails) -> R,
 ) -> Result<(Vec<(InstanceInfo, RowDetails)>, usize), ApiError> {

@@ -18,7 +18,8 @@ pub(crate) struct Part<T, K> {
 /// The first items of all parts. The page ends at the first cut, because that member may have items right after it.
 pub(super) fn merge<T, K: Ord + Serialize>(
     parts: Answers<Part<T, K>>,
-    (limit, is_first): (Limit, bool),
+    limit: Limit,
+    is_first: bool,
     key: impl Fn(&T) -> K,
 ) -> Page<T> {
     let (mut items, mut cuts, mut total) = (Vec::new(), Vec::new(), Some(0));
@@ -60,7 +61,7 @@ mod tests {
             answers: parts.map(part).into(),
             missing: Vec::new(),
         };
-        let page = merge(parts, (Limit::near(limit), true), |item| *item);
+        let page = merge(parts, Limit::near(limit), true, |item| *item);
         (page.items, page.next.map(|next| next.key().unwrap()))
     }
 

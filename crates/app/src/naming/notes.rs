@@ -51,7 +51,8 @@ impl Intent {
     pub(super) fn read(
         node: &Node,
         sender: &Sender,
-        (reason, duration): (Option<&str>, Option<Span>),
+        reason: Option<&str>,
+        duration: Option<Span>,
         now: Now,
     ) -> Result<Self, ApiError> {
         let reason = reason.map(str::trim).filter(|reason| !reason.is_empty());
@@ -84,7 +85,8 @@ impl Note {
     pub(super) fn of_row(
         target: &Target,
         intent: &Intent,
-        (aspect, over): (Aspect, &Override),
+        aspect: Aspect,
+        over: &Override,
         is_alone: bool,
     ) -> Self {
         Note {
@@ -225,7 +227,7 @@ mod tests {
             since: Time(1_000),
             until: Some(Time(2_000)),
         };
-        let note = Note::of_row(&target, &intent, (Aspect::Weight, &neutral(None)), true);
+        let note = Note::of_row(&target, &intent, Aspect::Weight, &neutral(None), true);
         let stored = concat!(
             r#"{"about":{"namespace":"public","group":"DEFAULT_GROUP","name":"orders","#,
             r#""ip":"10.0.0.7","port":80,"cluster":"DEFAULT","kind":"weight"},"by":"ann","reason":null,"#,

@@ -79,7 +79,7 @@ pub fn set_guard(
         return Err(ApiError::invalid("keepFor", format!("at most {}", Span(GUARD_MAX.0))).into());
     }
     let (node, now) = (app.executor().node(), app.executor().now());
-    let intent = Intent::read(node, sender, (guard.reason.as_deref(), guard.duration), now)?;
+    let intent = Intent::read(node, sender, guard.reason.as_deref(), guard.duration, now)?;
     let target = Target::Guard(guarded.clone());
     record_changes::set_guard(app, sender, guarded, Millis(guard.keep_for.0), Some(&intent))?;
     let set = Overrides { node, sender, now }.get(&target);
@@ -89,7 +89,8 @@ pub fn set_guard(
 /// Hides one row from readers.
 pub(super) fn quarantine(
     node: &Node,
-    (service, row): (&ServiceKey, &RowKey),
+    service: &ServiceKey,
+    row: &RowKey,
     intent: &Intent,
     turn: &mut Turn<'_>,
 ) -> Result<(), NodeError> {
@@ -112,7 +113,8 @@ pub(super) fn quarantine(
 /// The override that a row gets from `edit`, and whether it is the first one. `None` when the row is gone.
 pub(super) fn edited(
     node: &Node,
-    (service, row): (&ServiceKey, &RowKey),
+    service: &ServiceKey,
+    row: &RowKey,
     edit: impl FnOnce(&mut Override),
 ) -> Option<(Override, bool)> {
     let service = node.registry().service(service)?;
@@ -128,17 +130,19 @@ pub(super) fn edited(
 /// Sets one part of the override of a row with `edit`. Does nothing when the row is gone.
 pub(super) fn set_aspect(
     node: &Node,
-    (service, row, aspect): (&ServiceKey, &RowKey, Aspect),
+    service: &ServiceKey,
+    row: &RowKey,
+    aspect: Aspect,
     edit: impl Fn(&mut Override),
     intent: &Intent,
     turn: &mut Turn<'_>,
 ) -> Result<(), NodeError> {
-    let Some((over, is_first)) = edited(node, (service, row), &edit) else {
+    let Some((over, is_first)) = edited(node, service, row, &edit) else {
         return Ok(());
     };
     // The note comes first, so that no override lacks its end. A note without its override does not count.
     let target = Target::Row(service.clone(), row.clone(), aspect);
-    Note::of_row(&target, intent, (aspect, &over), is_first).store(node, turn)?;
+    Note::of_row(&target, intent, aspect, &over, is_first).store(node, turn)?;
     let done = node.registry().change_override(
         (service, row),
         node.records.write_rules(),
@@ -159,7 +163,7 @@ pub(super) fn end_target(
     turn: &mut registry::Turn<'_>,
 ) -> Result<(), NodeError> {
     match target {
-        Target::Row(service, row, aspect) => end_aspect(node, (service, row, *aspect), turn)?,
+        Target::Row(service, row, aspect) => end_aspect(node, service, row, *aspect, turn)?,
         _ => {
             if let Some(key) = target
                 .record_key()
@@ -177,7 +181,9 @@ pub(super) fn end_target(
 /// registrations count in full.
 fn end_aspect(
     node: &Node,
-    (service, row, aspect): (&ServiceKey, &RowKey, Aspect),
+    service: &ServiceKey,
+    row: &RowKey,
+    aspect: Aspect,
     turn: &mut registry::Turn<'_>,
 ) -> Result<(), NodeError> {
     let note_of = |aspect| Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));

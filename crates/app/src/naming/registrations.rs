@@ -91,7 +91,7 @@ pub(super) async fn remove_as_operator(
         return removing.await.map(drop);
     }
     let by = sender.event_author(None);
-    Ok(persistent_instances::remove(app, service, (&row.ip, row.port), Cause::Operator, by).await?)
+    Ok(persistent_instances::remove(app, service, &row.ip, row.port, Cause::Operator, by).await?)
 }
 
 /// Passes a write to the owner of its service, and waits until this node shows it.

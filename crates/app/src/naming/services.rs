@@ -45,7 +45,7 @@ pub async fn list(
         let page = app.scans().page(move |node, _| {
             let lost = lost_among(&application, &sender, &filter, &query.state);
             for key in union(filter.walk(node, &sender.scope, ""), lost.keys().cloned()) {
-                if let Some(service) = picked(node, &key, (&text, &query.state), &lost) {
+                if let Some(service) = picked(node, &key, &text, &query.state, &lost) {
                     sorted.offer(names::name_of(&key), service.changed_at(), service);
                 }
             }
@@ -60,7 +60,7 @@ pub async fn list(
         lost.retain(|key, _| key.as_str() >= start);
         let (mut items, mut last, mut next) = (Vec::new(), None::<ServiceKey>, None);
         for key in union(filter.walk(node, &sender.scope, start), lost.keys().cloned()) {
-            let service = picked(node, &key, (&text, &query.state), &lost);
+            let service = picked(node, &key, &text, &query.state, &lost);
             let is_full = service.is_some() && items.len() == query.paging.limit.get();
             if let Some(last) = last.filter(|_| is_full || Instant::now() >= deadline) {
                 next = Some(Cursor::of(&last.as_str()));
@@ -110,7 +110,8 @@ impl Picked {
 fn picked(
     node: &Node,
     key: &ServiceKey,
-    (text, states): (&TextFilter, &[ServiceState]),
+    text: &TextFilter,
+    states: &[ServiceState],
     lost: &BTreeMap<ServiceKey, Time>,
 ) -> Option<Picked> {
     if !text.is_in_name(key.group(), key.name()) {

@@ -119,7 +119,7 @@ async fn page(
         part.items
             .retain(|found| sender.scope.shows(&names::known_key(&found.service)));
     }
-    merge(parts, (limit, is_first), key_of)
+    merge(parts, limit, is_first, key_of)
 }
 
 /// Asks a member for its part of a page.

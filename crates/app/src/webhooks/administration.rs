@@ -101,7 +101,8 @@ pub async fn create(
     put(
         app.webhooks(),
         name,
-        (&definition, true),
+        &definition,
+        true,
         Some(0),
         app.executor().now().wall,
     )
@@ -137,7 +138,8 @@ pub async fn update(app: &Application, name: &str, change: WebhookChange) -> Res
     put(
         app.webhooks(),
         name,
-        (&definition, is_enabled),
+        &definition,
+        is_enabled,
         Some(webhook.version),
         wall,
     )
@@ -165,7 +167,8 @@ pub async fn rotate(
     put(
         app.webhooks(),
         name,
-        (&definition, webhook.is_enabled),
+        &definition,
+        webhook.is_enabled,
         Some(webhook.version),
         wall,
     )
@@ -252,7 +255,7 @@ pub async fn skip(app: &Application, name: &str) -> Result<SkippedEvent, ApiErro
     };
     let (event, event_id, event_type) =
         next.ok_or_else(|| ApiError::conflict(format!("no event waits for the webhook {name}")))?;
-    match deliver::skip(app, (&webhook, &definition), event)
+    match deliver::skip(app, &webhook, &definition, event)
         .await
         .map_err(ApiError::unavailable)?
     {
@@ -295,20 +298,14 @@ pub(crate) fn restorable(item: &WebhookItem) -> Result<Definition, ApiError> {
 
 /// Writes a line of a backup.
 pub(crate) async fn restore(webhooks: &Webhooks, item: &WebhookItem, wall: Millis) -> Result<(), ApiError> {
-    put(
-        webhooks,
-        &item.name,
-        (&restorable(item)?, item.enabled),
-        None,
-        wall,
-    )
-    .await
+    put(webhooks, &item.name, &restorable(item)?, item.enabled, None, wall).await
 }
 
 async fn put(
     webhooks: &Webhooks,
     name: &str,
-    (definition, is_enabled): (&Definition, bool),
+    definition: &Definition,
+    is_enabled: bool,
     base: Option<u64>,
     wall: Millis,
 ) -> Result<(), ApiError> {

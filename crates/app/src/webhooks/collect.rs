@@ -321,7 +321,9 @@ impl Collector {
                     Due::Report => report(
                         &application,
                         &receivers,
-                        (&subject, reported, seen),
+                        &subject,
+                        reported,
+                        seen,
                         &mut collection,
                     ),
                 };
@@ -345,7 +347,9 @@ impl Collector {
 fn report(
     app: &Application,
     receivers: &Receivers,
-    (subject, reported, seen): (&Subject, Option<Reported>, State),
+    subject: &Subject,
+    reported: Option<Reported>,
+    seen: State,
     collection: &mut Collection,
 ) -> Option<Reported> {
     let (before, now) = (reported.unwrap_or_default(), app.executor().now());
@@ -354,7 +358,7 @@ fn report(
     for kind in kinds {
         let ids = receivers.of(kind, subject.name());
         if !ids.is_empty() {
-            let payload = subject_events::payload(app, kind, subject, (before, state), &addresses);
+            let payload = subject_events::payload(app, kind, subject, before, state, &addresses);
             let id = format!(
                 "msg_{:x}r{:x}n{:x}",
                 now.wall.0,

@@ -124,7 +124,7 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
     let events = events.collect::<Result<Vec<_>, _>>()?;
     let Sent { attempt, verdict, .. } = send(app, &definition, &events, progress.n_failures > 0).await;
     log(&webhook.name, &progress, &verdict);
-    let reaction = react(&mut refusals, &verdict, (&events, queued.len()));
+    let reaction = react(&mut refusals, &verdict, &events, queued.len());
     webhooks.refusals.lock().insert(id, refusals);
     match attempt.error {
         None => webhooks.counts.delivered.add_many(queued.len()),
@@ -135,7 +135,7 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
         name: webhook.name.clone(),
         version: webhook.version,
         attempt,
-        effect: effect(app, (&definition, &progress), (&verdict, reaction), last),
+        effect: effect(app, &definition, &progress, &verdict, reaction, last),
     };
     // To give up as the leader would mean to send the same request again and again.
     while webhooks.write(command.clone()).await.is_err() && led_term(app, Reads::Store).is_some() {
@@ -145,7 +145,7 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
         // While a member is too old for this command, the event is tried again as after any failure.
         let event = last.map_or(Waiting::Notice(progress.n_dropped), Waiting::Message);
         if let (Outcome::Done { .. }, Some((id, _))) =
-            (skip(app, (&webhook, &definition), event).await?, events.last())
+            (skip(app, &webhook, &definition, event).await?, events.last())
         {
             let reason = verdict.error().unwrap_or_default();
             warn!(webhook = %webhook.name, event = %id, %reason, "an event is dropped, because its receiver refuses it");
@@ -158,7 +158,8 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
 fn react(
     refusals: &mut Refusals,
     verdict: &Verdict,
-    (events, n_queued): (&[(String, Payload)], usize),
+    events: &[(String, Payload)],
+    n_queued: usize,
 ) -> Option<Reaction> {
     match verdict {
         Verdict::Delivered => {
@@ -176,8 +177,10 @@ fn react(
 /// What the store does after a request whose last message had the number `last`.
 fn effect(
     app: &Application,
-    (definition, progress): (&Definition, &Progress),
-    (verdict, reaction): (&Verdict, Option<Reaction>),
+    definition: &Definition,
+    progress: &Progress,
+    verdict: &Verdict,
+    reaction: Option<Reaction>,
     last: Option<u64>,
 ) -> Effect {
     let (wall, n_failures) = (app.executor().now().wall, progress.n_failures.saturating_add(1));
@@ -215,7 +218,8 @@ fn end_of_gap(definition: &Definition, wall: Millis) -> u64 {
 /// Gives up an event, so that the next one is sent.
 pub(super) async fn skip(
     app: &Application,
-    (webhook, definition): (&Webhook, &Definition),
+    webhook: &Webhook,
+    definition: &Definition,
     event: Waiting,
 ) -> Result<Outcome, StoreError> {
     let wall = app.executor().now().wall;

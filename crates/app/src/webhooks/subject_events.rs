@@ -50,7 +50,8 @@ pub(super) fn payload(
     app: &Application,
     kind: WebhookEventType,
     subject: &Subject,
-    (before, after): (Reported, State),
+    before: Reported,
+    after: State,
     addresses: &[String],
 ) -> Payload {
     // A report from the future was dated before the clock was set back, and says nothing about the events since.

@@ -238,7 +238,7 @@ async fn registered(
         (instance::state_of(row) == ExplainedState::Up, Reverse(since))
     };
     let (sender, now) = (sender.clone(), app.executor().now());
-    let scan = move |node: &_| instances::least_by(node, &sender, (&query, most), now, rank);
+    let scan = move |node: &_| instances::least_by(node, &sender, &query, most, now, rank);
     app.scans().run(scan).await
 }
 

@@ -218,7 +218,7 @@ impl LdapClient {
         let (name, aliases) = self.names(&mut connection, &entry, inquiry.name, trace).await?;
         let subject = self.subject(&mut connection, &entry, trace).await?;
         let groups = self
-            .groups(&mut connection, (&entry, name), inquiry.groups, trace)
+            .groups(&mut connection, &entry, name, inquiry.groups, trace)
             .await?;
         Ok(Profile {
             name: match self.settings.lower_case {
@@ -324,7 +324,8 @@ impl LdapClient {
     async fn groups(
         &self,
         connection: &mut Connection,
-        (entry, name): (&Entry, &str),
+        entry: &Entry,
+        name: &str,
         need: GroupNeed,
         trace: &mut Trace,
     ) -> Result<BTreeSet<String>, ProviderError> {

@@ -228,7 +228,8 @@ impl Configurations {
     /// Takes the answer of a client to a message about a configuration.
     pub(crate) fn answered(
         &self,
-        (id, request_id): (ConnectionId, u64),
+        id: ConnectionId,
+        request_id: u64,
         key: &ConfigurationKey,
         is_ok: bool,
         turn: &mut Turn<'_>,
@@ -262,7 +263,9 @@ impl Configurations {
                 ListenerProgress::of_connection(&connection, state.connections.get(id)?, key, now.mono)
             }
             ListenerKey::Poll(correlation_id) => ListenerProgress::of_poll(
-                (*correlation_id, None, state.polls.get(correlation_id)?),
+                *correlation_id,
+                None,
+                state.polls.get(correlation_id)?,
                 key,
                 now.mono,
             ),
@@ -281,7 +284,7 @@ impl Configurations {
         let state = self.state.lock();
         let all = state.answered.all();
         all.filter_map(|(correlation_id, at, poll)| {
-            ListenerProgress::of_poll((correlation_id, Some(at), poll), key, now.mono)
+            ListenerProgress::of_poll(correlation_id, Some(at), poll, key, now.mono)
         })
         .collect()
     }

@@ -71,7 +71,9 @@ impl ListenerProgress {
     }
 
     pub(super) fn of_poll(
-        (correlation_id, answered, poll): (CorrelationId, Option<Millis>, &Poll),
+        correlation_id: CorrelationId,
+        answered: Option<Millis>,
+        poll: &Poll,
         key: &ConfigurationKey,
         now: Millis,
     ) -> Option<Self> {

@@ -21,8 +21,10 @@ impl Pushes {
     /// Notes the result of a push. If the push failed, or the list has changed meanwhile, schedules another push.
     pub(crate) fn ended(
         &self,
-        (id, request_id): (ConnectionId, u64),
-        (service, clusters): (&ServiceKey, &Option<ClusterFilter>),
+        id: ConnectionId,
+        request_id: u64,
+        service: &ServiceKey,
+        clusters: &Option<ClusterFilter>,
         outcome: Outcome,
         turn: &mut Turn<'_>,
     ) {
@@ -80,7 +82,7 @@ impl Pushes {
             if let Some(connection) = self.connections.get(id)
                 && let Some(Awaited::Push(service, clusters)) = connection.answered(request_id)
             {
-                self.ended((id, request_id), (&service, &clusters), Outcome::TimedOut, turn);
+                self.ended(id, request_id, &service, &clusters, Outcome::TimedOut, turn);
             }
         }
     }

@@ -98,7 +98,7 @@ impl Round {
         let found = timeout(limit, differences(asker, &serving)).await;
         let (mut found, is_unclear) = found.unwrap_or((Differences::new(), true));
         let (at, stores): (Vec<_>, Vec<_>) = stores.into_iter().unzip();
-        found.extend(differing_subjects((Hex(0), STORE_NAME), &at, &stores));
+        found.extend(differing_subjects(Hex(0), STORE_NAME, &at, &stores));
         Round {
             nodes,
             found,
@@ -134,18 +134,14 @@ async fn differences(asker: &Asker, serving: &[(&str, Vec<Origin>)]) -> (Differe
                 is_unclear = true;
                 continue;
             };
-            found.extend(differing_subjects((id, &member), &at, &subjects));
+            found.extend(differing_subjects(id, &member, &at, &subjects));
         }
     }
     (found, is_unclear)
 }
 
 /// The subjects of one origin that differ. `subjects` has the digests at each node of `at`.
-fn differing_subjects(
-    (id, origin): (Hex, &str),
-    at: &[&str],
-    subjects: &[BTreeMap<String, Hex>],
-) -> Differences {
+fn differing_subjects(id: Hex, origin: &str, at: &[&str], subjects: &[BTreeMap<String, Hex>]) -> Differences {
     let difference = |subject: &String| {
         let digest = |(at, of): (&&str, &BTreeMap<String, Hex>)| {
             ((*at).to_owned(), of.get(subject).copied().unwrap_or(Hex(0)))

@@ -125,7 +125,8 @@ impl<'a> Request<'a> for NamingFuzzyWatchRequest<'a> {
         let watches = &context.exec.node().watches;
         serve(
             watches,
-            (&self.pattern, &self.watch_type),
+            &self.pattern,
+            &self.watch_type,
             self.held.0,
             self.initializing.0,
             context,
@@ -150,7 +151,8 @@ impl<'a> Request<'a> for ConfigFuzzyWatchRequest<'a> {
         let watches = &context.exec.node().configuration_watches;
         serve(
             watches,
-            (&self.pattern, &self.watch_type),
+            &self.pattern,
+            &self.watch_type,
             self.held.0,
             self.initializing.0,
             context,
@@ -173,7 +175,8 @@ fn namespace<'a>(pattern: &'a Text<'_>) -> Option<&'a str> {
 /// Starts or ends a watch.
 fn serve<K: Watched>(
     watches: &Watches<K>,
-    (pattern, watch_type): (&Text<'_>, &Text<'_>),
+    pattern: &Text<'_>,
+    watch_type: &Text<'_>,
     held: Vec<K>,
     is_initial: bool,
     context: &Context<'_>,

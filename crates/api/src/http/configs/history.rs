@@ -69,7 +69,7 @@ async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             (numbers.len(), no, size),
             &entries,
             |out, (number, entry)| {
-                write(out, api, (*number, entry), None);
+                write(out, api, *number, entry, None);
             },
         );
     }))
@@ -246,7 +246,7 @@ async fn reply_with(
     check_key(&entry, key)?;
     let text = configurations.text(entry.release.version).await?;
     Ok(Reply::data(params.api(), |out| {
-        write(out, params.api(), (number, &entry), Some(text));
+        write(out, params.api(), number, &entry, Some(text));
     }))
 }
 
@@ -328,7 +328,7 @@ fn extra(release: &Release) -> String {
 }
 
 /// Writes an entry, with its text if that is given.
-fn write(out: &mut Document, api: Api, (number, entry): (u64, &Entry), text: Option<bytes::Bytes>) {
+fn write(out: &mut Document, api: Api, number: u64, entry: &Entry, text: Option<bytes::Bytes>) {
     out.extend_from_slice(b"{\"id\":");
     json::string(out, &number.to_string());
     match api {

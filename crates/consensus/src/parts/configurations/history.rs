@@ -102,8 +102,10 @@ pub(super) fn key_of(key: &Key, number: u64) -> Vec<u8> {
 /// Adds the entry of the present command, and removes old ones.
 pub(super) fn add(
     tables: &mut Tables<'_>,
-    (key, which): (&Key, &Which),
-    (what, release): (What, Release),
+    key: &Key,
+    which: &Which,
+    what: What,
+    release: Release,
     Cause { origin, note }: Cause<'_>,
 ) {
     // A command may change several releases, and each entry needs a number of its own.

@@ -102,7 +102,7 @@ fn publish(tables: &mut Tables<'_>, publication: Publication, cause: Cause<'_>) 
         Some(former) => (What::Changed, former),
         None => (What::Created, now),
     };
-    history::add(tables, (&key, &which), (what, shown), cause);
+    history::add(tables, &key, &which, what, shown, cause);
     Outcome::Published { version }
 }
 
@@ -119,7 +119,7 @@ fn remove(tables: &mut Tables<'_>, key: &Key, which: &Which, cause: Cause<'_>) -
     }
     for (which, former) in gone {
         tables.remove(CONFIGURATIONS, &row_key(key, &which));
-        history::add(tables, (key, &which), (What::Removed, former), cause);
+        history::add(tables, key, &which, What::Removed, former, cause);
     }
     Outcome::Removed
 }

@@ -40,7 +40,7 @@ impl Command {
                 version,
                 attempt,
                 effect,
-            } => settle(tables, (&name, version), attempt, effect),
+            } => settle(tables, &name, version, attempt, effect),
             Command::Expire { id, before, time } => Queue::open(tables, id).map(|mut queue| {
                 let n_dropped = queue.drop_while(tables, time, |_, message| message.time < before);
                 queue.save(tables);
@@ -52,7 +52,7 @@ impl Command {
                 event,
                 time,
                 not_before,
-            } => skip(tables, (&name, version), event, (time, not_before)),
+            } => skip(tables, &name, version, event, time, not_before),
         };
         outcome.unwrap_or(Outcome::Missing)
     }
@@ -123,7 +123,8 @@ fn collect(tables: &mut Tables<'_>, collection: Collection) -> Outcome {
 
 fn settle(
     tables: &mut Tables<'_>,
-    (name, version): (&str, u64),
+    name: &str,
+    version: u64,
     attempt: Attempt,
     effect: Effect,
 ) -> Option<Outcome> {
@@ -167,9 +168,11 @@ fn settle(
 
 fn skip(
     tables: &mut Tables<'_>,
-    (name, version): (&str, u64),
+    name: &str,
+    version: u64,
     event: Waiting,
-    (time, not_before): (u64, u64),
+    time: u64,
+    not_before: u64,
 ) -> Option<Outcome> {
     let key = Kind::Webhook.key(name.as_bytes());
     let mut webhook: Webhook = read(tables, &key)?;

@@ -59,7 +59,7 @@ impl Entry {
         }
     }
 
-    fn in_brackets(path: String, (start, end): (usize, usize), entries: Vec<Entry>) -> Entry {
+    fn in_brackets(path: String, start: usize, end: usize, entries: Vec<Entry>) -> Entry {
         Entry {
             separator: (!entries.is_empty()).then_some(Separator::Comma),
             entries,
@@ -173,7 +173,7 @@ fn yaml_documents(text: &str, is_json: bool) -> Option<Vec<Entry>> {
             (Event::MappingEnd { .. } | Event::SequenceEnd { .. }, _) => {
                 let closed = open.pop()?;
                 match closed.has_brackets {
-                    true => Entry::in_brackets(closed.path, (closed.start, start + 1), closed.entries),
+                    true => Entry::in_brackets(closed.path, closed.start, start + 1, closed.entries),
                     false => Entry::block(closed.path, closed.entries),
                 }
             }
@@ -267,5 +267,5 @@ fn toml_value(path: String, value: &Spanned<DeValue<'_>>) -> Entry {
         _ => Vec::new(),
     };
     entries.sort_by_key(|entry| entry.start);
-    Entry::in_brackets(path, (value.span().start, value.span().end), entries)
+    Entry::in_brackets(path, value.span().start, value.span().end, entries)
 }

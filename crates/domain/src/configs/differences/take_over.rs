@@ -39,7 +39,7 @@ pub fn take_over(target: Typed<'_>, source: Typed<'_>, paths: &[String]) -> Opti
     );
 
     let (outline, source_outline) = (outline::of(kind, &text)?, outline::of(source.kind, &source_text)?);
-    let mut transplant = Transplant::new((&text, &outline), (&source_text, &source_outline), &taken);
+    let mut transplant = Transplant::new(&text, &outline, &source_text, &source_outline, &taken);
     transplant.edit(&outline)?;
     let text = edited(&text, 0..text.len(), transplant.edits)?;
     // Removing comes second, so that a mapping stays whose old keys all give way to new ones.
@@ -81,11 +81,7 @@ struct Transplant<'a> {
 }
 
 impl<'a> Transplant<'a> {
-    fn new(
-        (target, ours): (&'a str, &'a Entry),
-        (source, theirs): (&'a str, &'a Entry),
-        taken: &Paths<'_>,
-    ) -> Self {
+    fn new(target: &'a str, ours: &'a Entry, source: &'a str, theirs: &'a Entry, taken: &Paths<'_>) -> Self {
         let paths_where = |holds: fn(&Entry) -> bool| -> HashSet<&str> {
             let meant = ours.all().into_iter().filter(|entry| holds(entry));
             meant.map(|entry| entry.path.as_str()).collect()
