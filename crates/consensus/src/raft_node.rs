@@ -124,14 +124,29 @@ pub(crate) fn raft_config() -> Config {
     }
 }
 
+/// What a node has opened or read from its disk at the start.
+pub(crate) struct StoredParts {
+    pub identity: Arc<Identity>,
+    pub log: RaftLog,
+    pub saved_levels: SavedLevels,
+    pub membership_at_start: StoredMembership,
+}
+
 impl RaftNode {
     pub(crate) fn new(
-        (settings, listed, unread_store): (&Settings, Arc<watch::Sender<ConfiguredMembers>>, Option<PathBuf>),
-        (identity, raft, log): (Arc<Identity>, Raft, RaftLog),
+        settings: &Settings,
+        listed: Arc<watch::Sender<ConfiguredMembers>>,
+        unread_store: Option<PathBuf>,
+        raft: Raft,
         replication: Replication,
-        saved_levels: SavedLevels,
-        membership_at_start: StoredMembership,
+        stored: StoredParts,
     ) -> RaftNode {
+        let StoredParts {
+            identity,
+            log,
+            saved_levels,
+            membership_at_start,
+        } = stored;
         RaftNode {
             address: settings.address.clone(),
             identity,

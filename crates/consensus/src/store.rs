@@ -28,7 +28,7 @@ use crate::messages::{IdentityState, RpcRequest, RpcResponse, decode, encode};
 use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
 use crate::peers::{IsSender, Peers, Transport};
 use crate::progress::Progress;
-use crate::raft_node::{RaftNode, raft_config};
+use crate::raft_node::{RaftNode, StoredParts, raft_config};
 use crate::raft_types::{NodeId, Raft, address_in};
 use crate::replication::Replication;
 use crate::settings::Settings;
@@ -141,15 +141,17 @@ impl Store {
             info!(id = format!("{:016x}", identity.id()), dir = %absolute(&settings.dir).display(), "store");
             self.set_first_listed(settings.listed.clone());
             let node = Arc::new(RaftNode::new(
-                (
-                    &settings,
-                    self.0.listed.clone(),
-                    self.0.unread_store.lock().clone(),
-                ),
-                (identity, raft, log),
+                &settings,
+                self.0.listed.clone(),
+                self.0.unread_store.lock().clone(),
+                raft,
                 replication,
-                levels,
-                membership,
+                StoredParts {
+                    identity,
+                    log,
+                    saved_levels: levels,
+                    membership_at_start: membership,
+                },
             ));
             if log_conflict::is_recorded(&settings.dir).await {
                 log_conflict::suspend(&node).await;

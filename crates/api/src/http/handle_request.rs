@@ -38,6 +38,13 @@ use crate::status_codes::{HttpFailure, HttpForm, left_out};
 /// Stands for a path without a route, which may have any text of the caller.
 const NO_ROUTE: &str = "UNKNOWN";
 
+/// What the path and the method of a request select.
+#[derive(Clone, Copy)]
+struct MatchedRoute<'a> {
+    route: &'a Route,
+    operation: &'a Operation,
+}
+
 impl HttpApp {
     /// Answers a request.
     pub async fn answer(&self, request: Request<impl RequestBody>) -> Response<Body> {
@@ -213,8 +220,9 @@ impl HttpApp {
         // Refuse the request because of rights and the state of the node first, and only then because of its parameters.
         let mut sender = self
             .admit(
-                (route, operation),
-                (verb, is_audited),
+                MatchedRoute { route, operation },
+                verb,
+                is_audited,
                 parts,
                 params.as_ref().ok(),
                 record,
@@ -243,12 +251,14 @@ impl HttpApp {
     /// parameters cannot be read.
     async fn admit(
         &self,
-        (route, operation): (&Route, &Operation),
-        (verb, is_audited): (Verb, bool),
+        matched: MatchedRoute<'_>,
+        verb: Verb,
+        is_audited: bool,
         parts: &Parts,
         params: Option<&Params>,
         record: &mut RequestRecord<'_>,
     ) -> Result<Sender, HttpFailure> {
+        let MatchedRoute { route, operation } = matched;
         let exec = self.exec();
         let from = record.source.from;
         let subject = params.map(|params| match operation.subject.subject(params) {

@@ -43,7 +43,8 @@ pub(super) fn read<'a>(headers: &'a HeaderMap, cookie: Cookie<'_>) -> Option<&'a
 /// The value of `Set-Cookie` that keeps `value` for `seconds`, in response to a request with these headers.
 pub(super) fn set(
     cookie: Cookie<'_>,
-    (value, seconds): (&str, u64),
+    value: &str,
+    seconds: u64,
     request: &HeaderMap,
     has_tls: bool,
 ) -> Option<HeaderValue> {

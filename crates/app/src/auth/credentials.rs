@@ -91,7 +91,7 @@ impl Users {
             .filter(|user| !user.is_locked && directory.external(name).is_none());
         let hash = user.and_then(|user| user.hash.clone());
         let hash = hash.filter(|_| !rules::is_well_known(name, password));
-        self.passwords.check((name, password), hash, from).await?;
+        self.passwords.check(name, password, hash, from).await?;
         let since = user.ok_or(Denial::NoUser)?.not_before;
         Ok(Identity::User(name.into(), Session::Own { since, id: None }))
     }

@@ -71,7 +71,8 @@ impl Passwords {
     /// Checks a password against the hash of its user. Without a hash, takes the same time and refuses.
     pub(super) async fn check(
         self: &Arc<Self>,
-        (user, password): (&str, &str),
+        user: &str,
+        password: &str,
         hash: Option<Secret>,
         from: IpAddr,
     ) -> Result<(), Denial> {

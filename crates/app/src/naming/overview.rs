@@ -53,12 +53,12 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         n_minutes,
     };
     let (application, scanner, now) = (app.clone(), sender.clone(), app.executor().now());
-    let asker = (&sender.scope, within.namespace.as_deref());
     let filter = within.clone();
     let scan = app
         .scans()
         .run(move |_| of_shared_data(&application, &scanner, &filter, now));
-    let own = app.overviews().of_shared_data.get(asker, n_things(app), scan);
+    let results = &app.overviews().of_shared_data;
+    let own = results.get(&sender.scope, within.namespace.as_deref(), n_things(app), scan);
     let survey = OptionFuture::from(shows_all(&sender.scope).then(|| health::survey(app, sender)));
     let (own, parts, survey) = join3(own, ask_all(app, sender, question), survey).await;
     let SharedData {
@@ -308,8 +308,12 @@ impl Question for OverviewHere {
         let scan = app
             .scans()
             .page(move |_, _| of_clients(&application, &scanner, &within));
-        let asker = (&scope, self.within.namespace.as_deref());
-        let mut clients = app.overviews().of_clients.get(asker, n_things(app), scan).await;
+        let asked_namespace = self.within.namespace.as_deref();
+        let mut clients = app
+            .overviews()
+            .of_clients
+            .get(&scope, asked_namespace, n_things(app), scan)
+            .await;
         // Members before 0.4.0 look for them here.
         clients.problems.extend(health::released_problems(app));
         let unconfirmed_since = nodes::unconfirmed(app).map(|state| state.since);

@@ -44,7 +44,8 @@ impl<T: Clone> SharedResults<T> {
     /// about `n_things`.
     pub(super) async fn get(
         &self,
-        (scope, namespace): (&Scope, Option<&str>),
+        scope: &Scope,
+        namespace: Option<&str>,
         n_things: usize,
         scan: impl Future<Output = T>,
     ) -> T {
@@ -100,7 +101,7 @@ mod tests {
                 sleep(Duration::from_millis(100)).await;
                 n_scans.replace(n_scans.get() + 1)
             };
-            shared.get((&scope, namespace), n_things, scan).await
+            shared.get(&scope, namespace, n_things, scan).await
         };
         let many = 1_000_000;
         let at_once = join_all((0..20).map(|_| get(Scope::Everything, None, many))).await;

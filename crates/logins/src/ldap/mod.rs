@@ -357,7 +357,7 @@ impl LdapClient {
             self.pretend_to_bind(server).await;
             return Err(refused("the directory has refused this password before"));
         }
-        let result = self.bind(server, login).await?;
+        let result = self.bind(server, &entry.dn, password).await?;
         self.refused.note(login, state, PasswordVerdict::of(&result));
         match result.rc {
             0 => Ok(()),
@@ -369,10 +369,10 @@ impl LdapClient {
     /// Takes the round trips of a wrong password, so that the time of a refusal does not tell which names exist.
     async fn pretend_to_bind(&self, server: usize) {
         let nobody = format!("cn=rollcall-unknown-user,{}", self.settings.base_dn);
-        let _ = self.bind(server, (&nobody, "none")).await;
+        let _ = self.bind(server, &nobody, "none").await;
     }
 
-    async fn bind(&self, server: usize, (dn, password): (&str, &str)) -> Result<LdapResult, ProviderError> {
+    async fn bind(&self, server: usize, dn: &str, password: &str) -> Result<LdapResult, ProviderError> {
         let mut connection = self.connect(server, &mut Trace::new("")).await?;
         connection.bind(dn, password).await
     }

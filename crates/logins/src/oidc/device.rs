@@ -101,7 +101,7 @@ impl OidcClient {
                 ("code_challenge", &challenge),
                 ("code_challenge_method", "S256"),
             ];
-            self.post(metadata, DEVICE_ENDPOINT, (client, place), form)
+            self.post(metadata, DEVICE_ENDPOINT, client, place, form)
         };
         // Dex reads the secret only from the form, and misses it only after the user has confirmed. Providers that want the
         // header say so at once.
@@ -136,7 +136,8 @@ impl OidcClient {
             ("device_code", code),
             ("code_verifier", &verifier),
         ];
-        let client = (&self.settings.device_client, SecretPlace::usual(metadata));
-        unless_failed(self.post(metadata, TOKEN_ENDPOINT, client, form).await?)
+        let client = &self.settings.device_client;
+        let place = SecretPlace::usual(metadata);
+        unless_failed(self.post(metadata, TOKEN_ENDPOINT, client, place, form).await?)
     }
 }

@@ -229,8 +229,9 @@ impl OidcClient {
             ("redirect_uri", redirect_url),
             ("code_verifier", &verifier),
         ];
-        let client = (&self.settings.client, SecretPlace::usual(metadata));
-        self.post(metadata, TOKEN_ENDPOINT, client, form).await
+        let client = &self.settings.client;
+        let place = SecretPlace::usual(metadata);
+        self.post(metadata, TOKEN_ENDPOINT, client, place, form).await
     }
 
     /// Posts a form as a client.
@@ -238,7 +239,8 @@ impl OidcClient {
         &self,
         metadata: &Metadata,
         endpoint: &str,
-        (client, place): (&'a OidcCredentials, SecretPlace),
+        client: &'a OidcCredentials,
+        place: SecretPlace,
         mut form: Vec<(&'a str, &'a str)>,
     ) -> Result<Value, ProviderError> {
         let (id, has_basic) = (client.id.as_str(), place == SecretPlace::Header);

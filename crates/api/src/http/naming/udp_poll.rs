@@ -25,8 +25,10 @@ pub(crate) fn port_name(api: Api) -> &'static str {
 /// for pushes in the request. Does nothing for clients that get no pushes.
 pub(crate) fn polled(
     exec: &Executor,
-    (caller, params): (&Caller, &Params),
-    (ip, port): (Option<&str>, i64),
+    caller: &Caller,
+    params: &Params,
+    ip: Option<&str>,
+    port: i64,
     response: &ServiceView,
     clusters: &ClusterFilter,
 ) {

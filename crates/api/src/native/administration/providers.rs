@@ -33,7 +33,7 @@ async fn begin_in_browser(request: Request<BeginOidcLogin>) -> Result<OidcRedire
     let redirect_url = redirect_url::of(&request.app, &request.headers)?;
     let (url, secret) = request.app.users().begin_browser_login(&redirect_url).await?;
     let cookie = Cookie::OidcLogin(&request.app.settings().cluster_name);
-    if let Some(cookie) = cookie::set(cookie, (&secret, LOGIN_LIFE), &request.headers, request.has_tls) {
+    if let Some(cookie) = cookie::set(cookie, &secret, LOGIN_LIFE, &request.headers, request.has_tls) {
         request.notes.header(SET_COOKIE, cookie);
     }
     Ok(OidcRedirect { url })

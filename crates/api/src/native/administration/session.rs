@@ -88,8 +88,15 @@ fn session(app: &HttpApp, identity: &Identity) -> Session {
     }
 }
 
-fn set_cookie(cookie: Cookie<'_>, value: (&str, u64), headers: &HeaderMap, has_tls: bool, notes: &Notes) {
-    if let Some(cookie) = cookie::set(cookie, value, headers, has_tls) {
+fn set_cookie(
+    cookie: Cookie<'_>,
+    value: &str,
+    seconds: u64,
+    headers: &HeaderMap,
+    has_tls: bool,
+    notes: &Notes,
+) {
+    if let Some(cookie) = cookie::set(cookie, value, seconds, headers, has_tls) {
         notes.header(SET_COOKIE, cookie);
     }
 }
@@ -120,7 +127,7 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
         (None, None, None, Some(callback)) => {
             let redirect_url = redirect_url::of(&app, &headers)?;
             let secret = cookie::read(&headers, Cookie::OidcLogin(cluster));
-            set_cookie(Cookie::OidcLogin(cluster), ("", 0), &headers, has_tls, &notes);
+            set_cookie(Cookie::OidcLogin(cluster), "", 0, &headers, has_tls, &notes);
             users
                 .end_browser_login((callback, secret), &redirect_url, sender.from, audit)
                 .await?
@@ -135,7 +142,8 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
     };
     set_cookie(
         Cookie::Session(cluster),
-        (&begun.text, begun.life),
+        &begun.text,
+        begun.life,
         &headers,
         has_tls,
         &notes,
@@ -146,7 +154,8 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
 async fn sign_out(request: Request<SignOut>) -> Result<(), Failure> {
     set_cookie(
         Cookie::Session(&request.app.settings().cluster_name),
-        ("", 0),
+        "",
+        0,
         &request.headers,
         request.has_tls,
         &request.notes,

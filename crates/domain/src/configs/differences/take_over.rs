@@ -121,12 +121,10 @@ impl<'a> Transplant<'a> {
             .filter(|_| entry.entries.is_empty())
         {
             let value = self.source.get(theirs.value..theirs.end)?;
-            let columns = (
-                column(self.source, theirs.start)?,
-                column(self.target, entry.start)?,
-            );
+            let from = column(self.source, theirs.start)?;
+            let to = column(self.target, entry.start)?;
             self.edits
-                .push((entry.value..entry.end, shifted(value, columns)?));
+                .push((entry.value..entry.end, shifted(value, from, to)?));
         }
         entry.entries.iter().try_for_each(|inner| self.edit(inner))?;
         let Some(separator) = entry.separator else {
@@ -155,7 +153,7 @@ impl<'a> Transplant<'a> {
         let mut cuts = Vec::new();
         cut(self.source, theirs, &|path| !self.new.contains(path), &mut cuts)?;
         let text = edited(self.source, start..theirs.end, cuts)?;
-        let text = shifted(&text, (column(self.source, start)?, indent + dash.len()))?;
+        let text = shifted(&text, column(self.source, start)?, indent + dash.len())?;
         let line = format!("\n{}{dash}{text}", " ".repeat(indent));
         let (at, text) = match separator {
             Separator::LineEnd if last.end == 0 => (0, format!("{text}\n")),
@@ -217,7 +215,7 @@ fn edited(text: &str, part: Range<usize>, edits: Vec<Edit>) -> Option<String> {
 
 /// A text that began in one column, for a place in another one.
 /// `None` when it would grow by more than [`GROWTH`] times its length.
-fn shifted(text: &str, (from, to): (usize, usize)) -> Option<String> {
+fn shifted(text: &str, from: usize, to: usize) -> Option<String> {
     if text.matches('\n').count() * to.saturating_sub(from) > GROWTH * text.len() {
         return None;
     }

@@ -276,8 +276,8 @@ pub(crate) fn list(
         Api::V2 | Api::V3 => params.choice("healthyOnly", false)?,
     };
     let answer = app.exec().node().lists.serve(service, params.sender().admitted)?;
-    if let Some((caller, address)) = params.caller().zip(udp_address) {
-        udp_poll::polled(app.exec(), (caller, params), address, &answer.view, clusters);
+    if let Some((caller, (ip, port))) = params.caller().zip(udp_address) {
+        udp_poll::polled(app.exec(), caller, params, ip, port, &answer.view, clusters);
     }
     let header = Header {
         name: Some(service.grouped_name()),
