@@ -45,6 +45,9 @@ pub enum ImportError {
     /// Each configuration in the zip file breaks a rule. Names the first ones.
     #[error("{}", .0.join("; "))]
     AllRefused(Vec<String>),
+    /// The same, where each named one needs a review or a rollout.
+    #[error("{}", .0.join("; "))]
+    AllForbidden(Vec<String>),
     /// What should name a configuration to copy is no number.
     #[error("{0} is no id of a configuration")]
     NoId(String),
@@ -61,6 +64,8 @@ pub struct ImportSummary {
     pub failed: Vec<(String, String)>,
     /// Entries that break a rule, or are no configurations.
     pub refused: Vec<String>,
+    /// Number of entries at the start of `refused` that need a review or a rollout.
+    pub(super) n_leading_forbidden: usize,
 }
 
 /// One import at a node.
@@ -79,6 +84,12 @@ pub struct Import<'a> {
     pub note: &'a (dyn Fn(Vec<Changed>) + Sync),
 }
 
+struct ItemResult {
+    outcome: Outcome,
+    /// True when the item is refused because it needs a review or a rollout.
+    is_forbidden: bool,
+}
+
 enum Step {
     /// Publish on this condition, with this outcome.
     Write(Condition, Outcome),
@@ -92,6 +103,11 @@ impl Import<'_> {
     /// # Errors
     /// [`ImportError`].
     pub async fn run(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportError> {
+        let results = self.publish_items(items).await?;
+        Ok(results.into_iter().map(|result| result.outcome).collect())
+    }
+
+    async fn publish_items(&self, items: Vec<Item>) -> Result<Vec<ItemResult>, ImportError> {
         self.configurations.check_no_upstream("an import or a clone")?;
         self.configurations
             .store
@@ -133,8 +149,11 @@ impl Import<'_> {
             names.push((item.group.clone(), item.data_id.clone()));
         }
         let mut done = ImportSummary::default();
-        for ((group, data_id), outcome) in names.into_iter().zip(self.run(items).await?) {
-            match outcome {
+        for ((group, data_id), result) in names.into_iter().zip(self.publish_items(items).await?) {
+            if result.is_forbidden && done.n_leading_forbidden == done.refused.len() {
+                done.n_leading_forbidden += 1;
+            }
+            match result.outcome {
                 Outcome::Created | Outcome::Replaced => done.n_written += 1,
                 Outcome::Exists if self.options.policy == Policy::Abort => done.failed.push((group, data_id)),
                 Outcome::Refused(rule) => done.refused.push(format!("{group}/{data_id}: {rule}")),
@@ -228,10 +247,15 @@ impl Import<'_> {
         Ok(false)
     }
 
-    async fn carry_out(&self, item: Item, step: Step) -> Result<Outcome, ImportError> {
+    async fn carry_out(&self, item: Item, step: Step) -> Result<ItemResult, ImportError> {
         let (condition, outcome) = match step {
             Step::Write(condition, outcome) => (condition, outcome),
-            Step::Done(outcome) => return Ok(outcome),
+            Step::Done(outcome) => {
+                return Ok(ItemResult {
+                    outcome,
+                    is_forbidden: false,
+                });
+            }
         };
         let (exec, configurations) = (self.exec, self.configurations);
         let key = ConfigurationKey::new(&item.namespace, &item.group, &item.data_id);
@@ -251,18 +275,23 @@ impl Import<'_> {
             (self.note)(changed);
             written
         };
-        if matches!(written, Err(Refusal::Rule(_))) {
+        let is_forbidden = matches!(written, Err(Refusal::Rule(_)));
+        if is_forbidden {
             note_forbidden_item();
         }
-        match written {
-            Ok(()) => Ok(outcome),
-            Err(Refusal::Conflict) if self.options.policy == Policy::Update => Ok(Outcome::ChangedHere),
-            Err(Refusal::Conflict) => Ok(Outcome::Exists),
+        let outcome = match written {
+            Ok(()) => outcome,
+            Err(Refusal::Conflict) if self.options.policy == Policy::Update => Outcome::ChangedHere,
+            Err(Refusal::Conflict) => Outcome::Exists,
             Err(Refusal::Store(error)) if !matches!(error, StoreError::TooLarge { .. }) => {
-                Err(Refusal::Store(error).into())
+                return Err(Refusal::Store(error).into());
             }
-            Err(refusal) => Ok(Outcome::Refused(broken_rule(&refusal))),
-        }
+            Err(refusal) => Outcome::Refused(broken_rule(&refusal)),
+        };
+        Ok(ItemResult {
+            outcome,
+            is_forbidden,
+        })
     }
 }
 

@@ -40,6 +40,9 @@ impl Import<'_> {
             .chain(unreadable.map(Unknown::to_string));
         let named: Vec<_> = broken.take(NAMED).collect();
         if done.n_written + done.skipped.len() + done.failed.len() == 0 && !named.is_empty() {
+            if done.n_leading_forbidden >= named.len() {
+                return Err(ImportError::AllForbidden(named));
+            }
             return Err(ImportError::AllRefused(named));
         }
         done.refused.extend(unknown.iter().map(Unknown::to_string));

@@ -203,6 +203,7 @@ impl From<ImportError> for RequestError {
             ImportError::Empty
             | ImportError::Archive(_)
             | ImportError::AllRefused(_)
+            | ImportError::AllForbidden(_)
             | ImportError::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
         }
     }

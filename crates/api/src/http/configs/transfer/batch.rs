@@ -3,7 +3,6 @@
 use http::StatusCode;
 use rollcall_app::configs::import::{Import, ImportError};
 use rollcall_core::{Limit, limits};
-use rollcall_domain::configs::refusal::RULE_PREFIX;
 use rollcall_domain::import::protocol::{Batch, Imported};
 
 use crate::http::app::HttpApp;
@@ -69,7 +68,7 @@ impl From<ImportError> for HttpFailure {
             ImportError::Configuration(refusal) => refusal.into(),
             ImportError::Node(error) => error.into(),
             ImportError::NoId(id) => Self::no_number(&id),
-            ImportError::AllRefused(ref entries) if entries.iter().all(|entry| is_of_rule(entry)) => {
+            ImportError::AllForbidden(_) => {
                 Self::text(StatusCode::FORBIDDEN, error.to_string()).with(Code::DENIED)
             }
             ImportError::NoNamespace
@@ -80,9 +79,16 @@ impl From<ImportError> for HttpFailure {
     }
 }
 
-/// True when a rule is the reason in an entry such as `group/name: reason`.
-fn is_of_rule(entry: &str) -> bool {
-    entry
-        .split_once(": ")
-        .is_some_and(|(_, reason)| reason.starts_with(RULE_PREFIX))
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cause_decides_the_status_of_a_refused_zip_file() {
+        let entries = vec!["a: the rule of names: it cannot be read".to_owned()];
+        let refused = HttpFailure::from(ImportError::AllRefused(entries.clone()));
+        let forbidden = HttpFailure::from(ImportError::AllForbidden(entries));
+        assert_eq!(refused.status, StatusCode::BAD_REQUEST);
+        assert_eq!(forbidden.status, StatusCode::FORBIDDEN);
+    }
 }
