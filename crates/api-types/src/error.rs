@@ -22,6 +22,9 @@ pub struct ApiError {
     /// With a conflict of versions: the present version, or 0 if the thing does not exist.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_version: Option<U64>,
+    /// True when the store has not answered in time, so a write may still take effect. Its absence rules nothing out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unconfirmed: Option<bool>,
 }
 
 /// The kind of a failure. Each has one HTTP status.
@@ -86,6 +89,7 @@ impl ApiError {
             message: message.to_string(),
             field: None,
             current_version: None,
+            unconfirmed: None,
         }
     }
 

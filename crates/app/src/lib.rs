@@ -41,6 +41,7 @@ pub mod sender;
 mod serving_time;
 mod sorted_page;
 pub mod store_digests;
+pub mod store_errors;
 mod store_gate;
 mod store_map;
 pub mod switches;

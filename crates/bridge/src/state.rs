@@ -5,6 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rollcall_api_types::bridge::{self as api, BridgeStatus};
 use rollcall_api_types::{ApiError, Time};
+use rollcall_app::store_errors::write_failure;
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, Source, State};
 use rollcall_migration::Nacos;
@@ -120,7 +121,7 @@ pub(crate) async fn set(
         bridge: bridge.map(Box::new),
         compared,
     };
-    match store.execute(command).await.map_err(ApiError::unavailable)? {
+    match store.execute(command).await.map_err(write_failure)? {
         Outcome::Done => Ok(true),
         Outcome::Outdated => Ok(false),
         _ => Err(ApiError::conflict(

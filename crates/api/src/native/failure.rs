@@ -4,6 +4,7 @@ use axum::body::Body;
 use http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderValue, Response, StatusCode};
 use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_app::store_errors::write_failure;
 use rollcall_consensus::StoreError;
 use rollcall_core::{AboveLimit, Limit, Violation};
 use rollcall_domain::configs::refusal::Refusal;
@@ -264,7 +265,7 @@ impl From<StoreError> for Failure {
     fn from(error: StoreError) -> Self {
         match error {
             StoreError::TooLarge { .. } => Failure::new(ErrorCode::TooLarge, error),
-            _ => Failure::new(ErrorCode::Unavailable, error),
+            _ => write_failure(error).into(),
         }
     }
 }
@@ -293,6 +294,7 @@ impl From<UserError> for Failure {
             UserError::Permission(PermissionError::Resource) => {
                 Failure::new(ErrorCode::Invalid, error).at("resource")
             }
+            UserError::Store(cause @ StoreError::NoLeader(_)) => cause.into(),
             UserError::AboveLimit(above) => above.into(),
             error => HttpFailure::from(error).into(),
         }

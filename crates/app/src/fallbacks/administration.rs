@@ -13,6 +13,7 @@ use super::report;
 use crate::application::Application;
 use crate::fallback_values::{all_applied, applied, shown};
 use crate::sender::Sender;
+use crate::store_errors::write_failure;
 
 /// The rules of the namespaces that the caller sees.
 ///
@@ -127,12 +128,7 @@ async fn prepare(app: &Application, query: &FallbackQuery) -> Result<(), ApiErro
 }
 
 pub(crate) async fn write(app: &Application, command: Command) -> Result<(), ApiError> {
-    match app
-        .store()
-        .execute(command)
-        .await
-        .map_err(ApiError::unavailable)?
-    {
+    match app.store().execute(command).await.map_err(write_failure)? {
         Outcome::Done => Ok(()),
         Outcome::Full => Err(too_many()),
     }

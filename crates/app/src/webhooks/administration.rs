@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 use crate::application::Application;
 use crate::audit::Changed;
 use crate::documents::{Document, decode};
+use crate::store_errors::write_failure;
 use crate::webhooks::state::{Webhooks, definition_of};
 use crate::webhooks::{collect, deliver, warnings};
 
@@ -185,7 +186,7 @@ pub async fn remove(app: &Application, name: &str) -> Result<(), ApiError> {
     check_name(name)?;
     match app.webhooks().write(Command::Remove(name.into())).await {
         Ok(Outcome::Missing) => Err(missing(name)),
-        written => written.map(drop).map_err(ApiError::unavailable),
+        written => written.map(drop).map_err(write_failure),
     }
 }
 
@@ -257,7 +258,7 @@ pub async fn skip(app: &Application, name: &str) -> Result<SkippedEvent, ApiErro
         next.ok_or_else(|| ApiError::conflict(format!("no event waits for the webhook {name}")))?;
     match deliver::skip(app, &webhook, &definition, event)
         .await
-        .map_err(ApiError::unavailable)?
+        .map_err(write_failure)?
     {
         Outcome::Done { .. } => Ok(SkippedEvent { event_id, event_type }),
         _ => Err(ApiError::conflict(format!(
@@ -320,7 +321,7 @@ async fn put(
         base,
         time: wall.0,
     };
-    let conflict = match webhooks.write(command).await.map_err(ApiError::unavailable)? {
+    let conflict = match webhooks.write(command).await.map_err(write_failure)? {
         Outcome::Done { .. } => return Ok(()),
         Outcome::TooMany => format!("there are {MAX_WEBHOOKS} webhooks already; remove one first"),
         _ if base == Some(0) => format!("the webhook {name} exists already"),

@@ -16,7 +16,8 @@ const SENT_ONCE: [&str; 4] = [
     RotateWebhookSecret::PATH,
     SkipWebhookEvent::PATH,
 ];
-/// Stands in each response to a write that the store has neither confirmed nor refused.
+/// Marks a write that the store has neither confirmed nor refused, for nodes and routes that do not send the field
+/// `unconfirmed`.
 const UNCONFIRMED: &str = "did not find the Leader node";
 
 /// Reason why there is no good answer.
@@ -93,12 +94,16 @@ impl Refusal {
         let status = response.status();
         let body = response.text().await.unwrap_or_default();
         let error = serde_json::from_str::<ApiError>(&body).ok();
+        let is_unconfirmed = error
+            .as_ref()
+            .and_then(|error| error.unconfirmed)
+            .unwrap_or_else(|| body.contains(UNCONFIRMED));
         let is_in_doubt = status == StatusCode::SERVICE_UNAVAILABLE
             && match repetition {
                 Repetition::Harmless => false,
-                Repetition::MayConflict => body.contains(UNCONFIRMED),
+                Repetition::MayConflict => is_unconfirmed,
                 // Only an error of the native API is certain to come from the node, and not from a proxy.
-                Repetition::Forbidden => error.is_none() || body.contains(UNCONFIRMED),
+                Repetition::Forbidden => error.is_none() || is_unconfirmed,
             };
         Refusal {
             doubt: is_in_doubt.then_some(Doubt::LastAttempt),
@@ -183,5 +188,29 @@ impl Retry {
                 ended => return ended,
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn doubt_of(body: &'static str) -> Option<Doubt> {
+        let mut response = http::Response::new(body);
+        *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
+        let refusal = Refusal::of("node", Response::from(response), Repetition::MayConflict).await;
+        refusal.doubt
+    }
+
+    #[tokio::test]
+    async fn the_field_or_the_phrase_of_older_nodes_puts_a_write_in_doubt() {
+        for body in [
+            r#"{"code":"unavailable","message":"late","unconfirmed":true}"#,
+            r#"{"code":"unavailable","message":"the store did not find the Leader node"}"#,
+            "the store did not find the Leader node",
+        ] {
+            assert_eq!(doubt_of(body).await, Some(Doubt::LastAttempt), "{body}");
+        }
+        assert_eq!(doubt_of(r#"{"code":"unavailable","message":"busy"}"#).await, None);
     }
 }
