@@ -94,7 +94,7 @@ pub(crate) async fn save_levels(node: Arc<RaftNode>) {
             Ok(()) = server.changed() => {}
         }
         let levels = node.levels();
-        // Right after the start the Raft library may not have told the members yet.
+        // Right after the start openraft may not have told the members yet.
         if !levels.is_empty() && levels != node.saved_levels.get() {
             let saving = node.clone();
             let saved = run_blocking(move || saving.saved_levels.save(levels)).await;

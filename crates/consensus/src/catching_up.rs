@@ -1,4 +1,4 @@
-//! Makes sure that this node has applied everything that was acknowledged before a call.
+//! Raft's ReadIndex: makes sure that this node has applied everything that was acknowledged before a call.
 //!
 //! Reads take what this node has. Only a response such as "this does not exist" must not come from a node that is behind.
 

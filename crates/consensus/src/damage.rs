@@ -34,7 +34,7 @@ pub enum OpenError {
         /// What is wrong.
         what: String,
     },
-    /// The Raft library does not start.
+    /// openraft does not start.
     #[error("the store does not start: {0}")]
     Raft(String),
 }

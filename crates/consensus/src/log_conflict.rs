@@ -23,7 +23,7 @@ pub(crate) async fn is_recorded(dir: &Path) -> bool {
     matches!(run_blocking(move || path.exists()).await, Ok(true))
 }
 
-/// True when a message proves that its leader lacks an entry that is committed here. The Raft library does not check this.
+/// True when a message proves that its leader lacks an entry that is committed here. openraft does not check this.
 pub(crate) fn is_shown_by(node: &RaftNode, request: &RpcRequest) -> bool {
     match request {
         RpcRequest::Append(request) => {

@@ -251,7 +251,7 @@ pub enum MembershipError {
     /// A member should vote before it was added.
     #[error("the new member is not known yet; try again")]
     UnknownLearner,
-    /// The Raft library has ended.
+    /// openraft has ended.
     #[error("the store has stopped on this node; its log says why")]
     Stopped,
     /// The id is unknown.

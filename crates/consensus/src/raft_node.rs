@@ -29,7 +29,7 @@ use crate::snapshots_in::SnapshotsIn;
 use crate::state::RaftState;
 use crate::verdicts::Verdicts;
 
-/// Time without the leader after which a member may vote for another one. The library refuses votes for this time.
+/// Time without the leader after which a member may vote for another one. openraft refuses votes for this time.
 pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(500);
 /// Silence of the leader after which there is none. Members elect another one in less time.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -79,7 +79,7 @@ pub(crate) struct RaftNode {
     pub(crate) listed: Arc<watch::Sender<ConfiguredMembers>>,
     pub(crate) snapshots_in: SnapshotsIn,
     pub(crate) faults: LocalFaults,
-    /// True when the Raft library has begun to work for the group of this node, which then never changes. Held while the node
+    /// True when openraft has begun to work for the group of this node, which then never changes. Held while the node
     /// decides to which group it belongs.
     pub(crate) has_joined: tokio::sync::Mutex<bool>,
     /// When the leader was last heard. At the leader: when a majority has last followed it.
@@ -105,7 +105,7 @@ pub(crate) struct RaftNode {
     pub(crate) verdicts: Verdicts,
 }
 
-/// The settings of the Raft library. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
+/// The settings of openraft. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
 /// grown (`compaction.rs`).
 pub(crate) fn raft_config() -> Config {
     let lease = LEADER_LEASE.as_millis() as u64;
@@ -183,12 +183,12 @@ impl RaftNode {
         self.identity.id()
     }
 
-    /// The current state of the library.
+    /// The current state of openraft.
     pub(crate) fn metrics(&self) -> Metrics {
         self.raft.metrics().borrow().clone()
     }
 
-    /// The newest membership in the log. Right after the start, the library has not reported it yet.
+    /// The newest membership in the log. Right after the start, openraft has not reported it yet.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         let reported = self.raft.metrics().borrow().membership_config.clone();
         match reported.log_id() {
@@ -277,7 +277,7 @@ impl RaftNode {
         (self.is_leader() && self.leader().is_some()).then_some(term)
     }
 
-    /// Completes when this node leads, or the Raft library has ended.
+    /// Completes when this node leads, or openraft has ended.
     pub(crate) async fn leading(&self) {
         let mut server = self.raft.server_metrics();
         let _ = server
@@ -296,7 +296,7 @@ impl RaftNode {
         self.leaving.load(Ordering::Relaxed) > 0
     }
 
-    /// The leader, if this node hears one that a majority follows. The library remembers a dead one for ever.
+    /// The leader, if this node hears one that a majority follows. openraft remembers a dead one for ever.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let leader = self.raft.metrics().borrow().current_leader;
         leader.filter(|_| {

@@ -1,4 +1,4 @@
-//! The types of the Raft library, with our data in them. Only this crate names the library.
+//! The types of openraft, with our data in them. Only this crate names openraft.
 //!
 //! Entries and positions are on disks and on the way between nodes in the form that serde gives them here.
 //! `formats.txt` has the bytes of each released version.
@@ -97,7 +97,7 @@ pub(crate) struct Piece {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Applied(pub(crate) Vec<Outcome>);
 
-/// An error that ends the group on this node, as the library wants it.
+/// An error that ends the group on this node, as openraft wants it.
 pub(crate) fn fatal(error: &(impl std::error::Error + 'static)) -> StorageError {
     StorageIOError::write(openraft::AnyError::new(error)).into()
 }

@@ -1,7 +1,7 @@
-//! Carries the messages of the Raft library to one other member: entries, heartbeats, snapshots and votes.
+//! Carries the messages of openraft to one other member: entries, heartbeats, snapshots and votes.
 //!
-//! The library gives each message with entries the time of a heartbeat, which is too short for a slow link. So the entries
-//! travel in a task of their own, for as long as the link needs, and the library gets the responses to heartbeats meanwhile.
+//! openraft gives each message with entries the time of a heartbeat, which is too short for a slow link. So the entries
+//! travel in a task of their own, for as long as the link needs, and openraft gets the responses to heartbeats meanwhile.
 
 use std::convert::Infallible;
 use std::pin::pin;
@@ -99,7 +99,7 @@ impl Link {
     }
 
     /// Asks what only a leader asks. Each such message renews the lease of the leader, during which nobody else can be
-    /// elected. So a node that must not lead sends none, for whatever reason the library wants to.
+    /// elected. So a node that must not lead sends none, for whatever reason openraft wants to.
     async fn ask_as_leader(&self, request: RpcRequest, limit: Duration) -> Result<RpcResponse, AskError> {
         if self.shared.leaving.load(Ordering::Relaxed) > 0 || self.shared.faults.is_stuck() {
             return Err(AskError::Unreachable("this node gives up the lead".into()));
@@ -120,7 +120,7 @@ impl Link {
         response
     }
 
-    /// Sends heartbeats until it is dropped. The library sends none to a member that waits for a snapshot, so that member would
+    /// Sends heartbeats until it is dropped. openraft sends none to a member that waits for a snapshot, so that member would
     /// conclude that there is no leader, and serve its old data. They name no position, and so are no progress.
     async fn send_heartbeats(&self, vote: Vote) -> Infallible {
         loop {
@@ -139,7 +139,7 @@ impl Link {
     }
 }
 
-/// A member may remember a later term of this very node, whose disk was restored. The library would lead in that term without
+/// A member may remember a later term of this very node, whose disk was restored. openraft would lead in that term without
 /// an election, so it gets the next term, with a vote for nobody.
 fn without_own_lead(vote: Vote, own: Vote) -> Vote {
     match vote > own && vote.leader_id.node_id == own.leader_id.node_id {
@@ -151,7 +151,7 @@ fn without_own_lead(vote: Vote, own: Vote) -> Vote {
 /// The response to entries after `previous`, when only a heartbeat in their place has been answered.
 fn without_entries(previous: Option<Position>, heartbeat: Response) -> Result<Response, AskError> {
     match heartbeat {
-        // The library takes no success without a position. It asks again at once.
+        // openraft takes no success without a position. It asks again at once.
         Response::Success if previous.is_none() => Err(AskError::Late),
         Response::Success => Ok(Response::PartialSuccess(previous)),
         other => Ok(other),
@@ -172,7 +172,7 @@ struct Transfer {
     task: JoinSet<Result<Response, AskError>>,
 }
 
-/// One other member, as the Raft library sees it.
+/// One other member, as openraft sees it.
 pub(crate) struct Peer {
     link: Link,
     transfer: Option<Transfer>,
@@ -265,12 +265,12 @@ impl Peer {
         option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<Types, Fatal<NodeId>>> {
         if RaftState::is_marker(&snapshot.snapshot).await {
-            // The library asks again, and then brings the new file with its position.
+            // openraft asks again, and then brings the new file with its position.
             return Err(Unreachable::new(&self.prepare_snapshot().await).into());
         }
         self.is_snapshot_refused = false;
         let error = match Chunked::send_snapshot(self, vote, snapshot, cancel, option).await {
-            // This error would end the library.
+            // This error would end openraft.
             Err(StreamingError::StorageError(error)) => Unreachable::new(&error).into(),
             Err(error) if self.is_snapshot_refused => error,
             other => {
@@ -333,7 +333,7 @@ fn unexpected(response: Result<RpcResponse, AskError>) -> AskError {
 
 fn for_library<E: std::error::Error>(error: AskError) -> RpcError<E> {
     match error {
-        // The library waits after this error, and repeats a message at once after the other.
+        // openraft waits after this error, and repeats a message at once after the other.
         AskError::Nowhere | AskError::Unreachable(_) | AskError::Refused(_) => {
             Unreachable::new(&error).into()
         }
@@ -367,7 +367,7 @@ impl RaftNetwork<Types> for Peer {
             }
             other => unexpected(other),
         };
-        // The library repeats the piece, but only the first refusal has the cause.
+        // openraft repeats the piece, but only the first refusal has the cause.
         if !self.is_snapshot_refused {
             progress.note_failed_piece(id, &error);
             self.is_snapshot_refused = is_costly && matches!(error, AskError::Refused(_));

@@ -1,4 +1,4 @@
-//! Prepares the files of an earlier process for the Raft library. They may be an old copy, and nothing in them says so.
+//! Prepares the files of an earlier process for openraft. They may be an old copy, and nothing in them says so.
 
 use openraft::StorageHelper;
 use openraft::storage::RaftStateMachine;

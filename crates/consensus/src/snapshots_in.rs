@@ -37,7 +37,7 @@ pub(crate) enum SnapshotError {
 }
 
 impl SnapshotsIn {
-    /// Takes a piece. Hands the snapshot to the Raft library after the last one. Returns the vote of this node.
+    /// Takes a piece. Hands the snapshot to openraft after the last one. Returns the vote of this node.
     pub(crate) async fn take(
         &self,
         raft: &Raft,
@@ -96,7 +96,7 @@ impl SnapshotsIn {
         };
         let installed = raft.install_full_snapshot(piece.vote, snapshot).await;
         let response = installed.map_err(|error| SnapshotError::Raft(error.into()))?;
-        // The library skips a snapshot that is not newer than the state, and then the file is still there.
+        // openraft skips a snapshot that is not newer than the state, and then the file is still there.
         state.discard_received_snapshot().await;
         Ok(response.vote)
     }

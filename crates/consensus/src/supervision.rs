@@ -23,12 +23,12 @@ pub(crate) async fn supervise(name: &'static str, task: impl Future<Output = ()>
     faults.fail(Failure::Task { name, cause });
 }
 
-/// Lets the store fail when the core of the Raft library ends, and ends the core when the store fails.
+/// Lets the store fail when the core of openraft ends, and ends the core when the store fails.
 pub(crate) async fn watch_raft(raft: Raft, faults: LocalFaults) {
     let mut metrics = raft.metrics();
     let ended = async {
         let ended = metrics.wait_for(|metrics| metrics.running_state.is_err()).await;
-        // After a panic the library closes the channel without a word.
+        // After a panic openraft closes the channel without a word.
         let error = ended.ok().and_then(|metrics| metrics.running_state.clone().err());
         error.map_or_else(|| "it has panicked".into(), |error| error.to_string())
     };

@@ -1,4 +1,4 @@
-//! The addresses to which a node connects when a caller has chosen them: for health checks and for webhooks.
+//! SSRF protection: the addresses to which a node connects when a caller has chosen them, for health checks and webhooks.
 
 use std::net::{IpAddr, Ipv4Addr};
 

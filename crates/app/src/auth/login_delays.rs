@@ -1,4 +1,4 @@
-//! Delays the next login after wrong passwords.
+//! Protects against brute force: delays the next login after wrong passwords.
 //!
 //! No delay depends on the user alone, so a caller cannot lock a user out at other addresses. A caller who tries many users
 //! delays only those that have never logged in from the caller's address.

@@ -1,4 +1,4 @@
-//! Lets callers with the same rights share the result of a scan, so that its cost does not grow with their number.
+//! Request coalescing: callers with the same rights share a scan, so that its cost does not grow with their number.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ const CAPACITY: usize = 64;
 /// Number of things below which a scan is so cheap that each caller gets a new one.
 const FEW: usize = 2_000;
 
-/// Time for which a result is shared, for each thing that its scan reads. Reading one takes about 2 µs.
+/// Cache lifetime per scanned item, so that costly scans are cached longer. Reading one takes about 2 µs.
 const LIFE_EACH: Duration = Duration::from_micros(50);
 
 /// Longest time for which a result is shared.

@@ -7,7 +7,7 @@
 //! | `index.rs` | where each entry is; the newest entries are in memory |
 //! | `committed.rs` | how much of the log is committed |
 //! | `slow_writes.rs` | whether the disk is too slow for an election |
-//! | `raft_log.rs` | the log as the Raft library wants it |
+//! | `raft_log.rs` | the log as openraft wants it |
 
 mod committed;
 mod files;

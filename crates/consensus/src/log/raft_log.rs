@@ -1,6 +1,6 @@
-//! The log as the Raft library wants it.
+//! The log as openraft wants it.
 //!
-//! The library waits for each write, so there is one at a time; many writes of clients share one entry. Files are only
+//! openraft waits for each write, so there is one at a time; many writes of clients share one entry. Files are only
 //! touched in threads for blocking work. A write that fails is repeated until the disk takes it: this node then neither
 //! confirms nor leads anything, and the others go on without it.
 
@@ -139,7 +139,7 @@ impl RaftLog {
         self.slow_writes.lock().is_slow()
     }
 
-    /// Turns an election that `own` has won into its mere vote. The library would resume the term, and on a restored disk give
+    /// Turns an election that `own` has won into its mere vote. openraft would resume the term, and on a restored disk give
     /// used positions to new entries, which followers take for duplicates.
     pub(crate) fn forget_leadership(&self, own: NodeId) {
         if let Some(vote) = &mut self.index.write().vote
@@ -318,7 +318,7 @@ impl RaftLogStorage<Types> for RaftLog {
     }
 
     async fn purge(&mut self, log_id: Position) -> Result<(), StorageError> {
-        // The library asks for this while the state still installs a snapshot. A crash must not leave the entries in neither.
+        // openraft asks for this while the state still installs a snapshot. A crash must not leave the entries in neither.
         tokio::select! {
             biased;
             _ = self.applied.wait_for(|applied| *applied > log_id.index) => {}

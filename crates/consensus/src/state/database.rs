@@ -1,7 +1,7 @@
 //! The rows on disk, in one redb file, together with the position up to which the log is applied.
 //!
 //! Most changes stay in a buffer at first, because the log has them: the file is written and synced after a second or
-//! some megabytes, before a snapshot, and at the end. After a crash, the Raft library applies the rest of the log again.
+//! some megabytes, before a snapshot, and at the end. After a crash, openraft applies the rest of the log again.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::state::write_buffer::{BufferedRows, WriteBuffer};
 use crate::state::{ROWS, machine};
 use crate::tables::{ReadRows, Rows, RowsError};
 
-/// What the Raft library wants back after a start.
+/// What openraft wants back after a start.
 const RAFT: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("raft");
 const APPLIED: &str = "applied";
 /// Takes the place of [`APPLIED`] when texts have moved to their own file.

@@ -17,7 +17,7 @@
 //! | `feed.rs` | the changes for readers within the node |
 //! | `contents.rs` | all rows of one moment, for a backup |
 //! | `checkpoints.rs` | the digests of all rows of one moment, for the comparison of replicas |
-//! | `raft_state.rs` | the state as the Raft library wants it |
+//! | `raft_state.rs` | the state as openraft wants it |
 
 mod checkpoints;
 mod contents;

@@ -1,4 +1,4 @@
-//! The state as the Raft library wants it.
+//! The state as openraft wants it.
 //!
 //! A full disk never ends the group on this node: the change is repeated until the disk takes it.
 
@@ -60,7 +60,7 @@ struct Shared {
     snapshots: Snapshots,
     snapshot_failed: Notify,
     faults: LocalFaults,
-    /// True while the Raft library starts, and applies again what a crash has taken from the state.
+    /// True while openraft starts, and applies again what a crash has taken from the state.
     is_starting: AtomicBool,
 }
 
@@ -85,7 +85,7 @@ impl RaftState {
     }
 
     /// Brings state and snapshot in line with the log, which has the entries after `purged` up to `last`. Call this once,
-    /// before the Raft library starts. Blocks.
+    /// before openraft starts. Blocks.
     pub(crate) fn recover(&self, purged: Option<Position>, last: Option<Position>) -> Result<(), OpenError> {
         let applied = self.0.snapshots.recover(purged, last)?;
         if let Err(error) = self.0.database.shrink() {
@@ -95,7 +95,7 @@ impl RaftState {
         Ok(())
     }
 
-    /// Notes that the Raft library has started. From now on it needs the outcome of each entry.
+    /// Notes that openraft has started. From now on it needs the outcome of each entry.
     pub(crate) fn note_started(&self) {
         self.0.is_starting.store(false, Ordering::Relaxed);
     }
@@ -374,7 +374,7 @@ impl RaftStateMachine<Types> for RaftState {
         I::IntoIter: OptionalSend,
     {
         let mut entries: Vec<Entry> = entries.into_iter().collect();
-        // While the library starts, no task reads views, and a waiting one would keep the file from being opened again.
+        // While openraft starts, no task reads views, and a waiting one would keep the file from being opened again.
         let checkpoint = entries.iter().rposition(is_checkpoint);
         let Some(at) = checkpoint.filter(|_| !self.0.is_starting.load(Ordering::Relaxed)) else {
             return self.apply_batch(entries).await;
@@ -434,7 +434,7 @@ impl RaftStateMachine<Types> for RaftState {
     }
 }
 
-/// Nobody waits for the tasks of the Raft library that apply entries, write snapshots and send to members. Each of them
+/// Nobody waits for the tasks of openraft that apply entries, write snapshots and send to members. Each of them
 /// owns a clone of the state, so this is where their panics show.
 impl Drop for RaftState {
     fn drop(&mut self) {

@@ -1,7 +1,7 @@
 //! All rows in one file, for members that are too far behind for the log.
 //!
 //! ```text
-//! [magic][length u32][what the Raft library wants to know]
+//! [magic][length u32][what openraft wants to know]
 //! [length of key u32][length of value u32][key][value] ...      every row
 //! [u32::MAX][checksum of everything before u64]
 //! ```
@@ -158,7 +158,7 @@ pub(super) fn check(file: &File) -> io::Result<SnapshotMeta> {
 pub(super) struct SnapshotRows {
     file: Summed<BufReader<File>>,
     has_ended: bool,
-    /// What the Raft library wants to know.
+    /// What openraft wants to know.
     pub(super) meta: SnapshotMeta,
 }
 

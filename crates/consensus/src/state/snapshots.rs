@@ -97,7 +97,7 @@ impl Snapshots {
         }
         self.discard_received();
 
-        // The Raft library drops a log that ends before the state. It writes a snapshot anew if there is none, but it would
+        // openraft drops a log that ends before the state. It writes a snapshot anew if there is none, but it would
         // send one that the log does not continue again and again.
         let dropped = if last < applied { applied } else { purged };
         let fits = |position: &Position| {

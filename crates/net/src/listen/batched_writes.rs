@@ -1,8 +1,10 @@
 //! Joins the writes of an HTTP/2 connection.
 //!
-//! The library writes the data and the trailers of each response on their own, and long data frame by frame. A system call
-//! costs far more than a copy of these bytes. So they are collected, and sent when the library has nothing more to do.
+//! h2 writes the data and the trailers of each response on their own, and long data frame by frame. A system call
+//! costs far more than a copy of these bytes. So they are collected, and sent when h2 has nothing more to do.
 //! The buffer exists only until then.
+//!
+//! This module is for speed: `scripts/bench.sh` shows whether it still pays after an upgrade of hyper or h2.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -58,10 +60,10 @@ impl<S: AsyncWrite + Unpin> BatchedWrites<S> {
     pub(super) fn begin(&self) {
         let mut socket = self.0.lock();
         socket.is_batching = true;
-        socket.is_dirty = true; // A flush of the library may be under way.
+        socket.is_dirty = true; // A flush of h2 may be under way.
     }
 
-    /// Sends what is collected. Call this after each poll of the library.
+    /// Sends what is collected. Call this after each poll of h2.
     pub(super) fn poll_send(&self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut socket = self.0.lock();
         if socket.is_dirty {
@@ -89,7 +91,7 @@ impl<S: AsyncWrite + Unpin> Socket<S> {
         self.batch.clear();
         self.n_sent = 0;
         if self.blocked.take().is_some() {
-            context.waker().wake_by_ref(); // The library may wait for room in the batch.
+            context.waker().wake_by_ref(); // h2 may wait for room in the batch.
         }
         Poll::Ready(Ok(()))
     }

@@ -1,6 +1,6 @@
 //! Reports the end of a connection one poll late.
 //!
-//! The HTTP library drops a request at that end. If both arrive together, it would never poll the handler, and lose the
+//! hyper drops a request at that end. If both arrive together, it would never poll the handler, and lose the
 //! deregistration of a provider that has exited. So a handler runs until it first waits. A write to the store waits before it begins.
 
 use std::io;

@@ -1,11 +1,15 @@
-//! Paces what the HTTP/2 library reads, and tells cancelled calls from a flood of resets.
+//! Paces what h2 reads, and tells cancelled calls from a flood of resets.
 //!
-//! The library reads all that has arrived before it hands over a request, and ends the connection when too much waits in
-//! it. After a pause of the node or the network, that hits honest clients. So the library gets a few frames in each poll,
+//! h2 reads all that has arrived before it hands over a request, and ends the connection when too much waits in
+//! it. After a pause of the node or the network, that hits honest clients. So h2 gets a few frames in each poll,
 //! and the rest waits in the kernel.
 //!
-//! The library also counts resets, some of them over the whole life of a connection. This file limits their rate instead:
+//! h2 also counts resets, some of them over the whole life of a connection. This file limits their rate instead:
 //! each reset, of either end, takes one from an allowance that fills again while the node waits for the other end.
+//!
+//! To see whether a newer h2 still needs this module, leave it out and run
+//! `all_requests_of_a_burst_are_answered` and
+//! `calls_that_are_taken_back_at_once_end_the_connection`.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -17,7 +21,7 @@ use rollcall_core::Micros;
 use rollcall_platform::clock::Clock;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// Number of frames after which a poll of the library reads no more.
+/// Number of frames after which a poll of h2 reads no more.
 const FRAMES_AT_A_TIME: usize = 256;
 /// Largest number of resets in one burst.
 pub(super) const RESETS: usize = 20_000;
@@ -107,7 +111,7 @@ impl<S> FramePacing<S> {
         })))
     }
 
-    /// Lets the next poll read on. Call this after each poll of the library.
+    /// Lets the next poll read on. Call this after each poll of h2.
     ///
     /// # Errors
     /// The connection must end.

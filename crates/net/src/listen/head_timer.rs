@@ -1,7 +1,9 @@
 //! The timer for the heads of the HTTP/1 requests on one connection.
 //!
-//! The library asks for a new sleep for each request. Each would enter and leave the timer wheel of the runtime, under a lock
+//! hyper asks for a new sleep for each request. Each would enter and leave the timer wheel of the runtime, under a lock
 //! that all threads share. Moving one sleep to a later time needs no lock.
+//!
+//! This module is for speed: `scripts/bench.sh` shows whether it still pays after an upgrade of hyper or h2.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -28,7 +30,7 @@ impl hyper::rt::Timer for HeadTimer {
         Box::pin(self.clone())
     }
 
-    #[allow(clippy::disallowed_methods)] // The library needs the time of the runtime.
+    #[allow(clippy::disallowed_methods)] // hyper needs the time of the runtime.
     fn now(&self) -> std::time::Instant {
         Instant::now().into()
     }

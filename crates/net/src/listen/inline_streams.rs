@@ -1,7 +1,9 @@
 //! Serves the streams of an HTTP/2 connection in the task of the connection, as far as they need not wait.
 //!
-//! Most requests have arrived whole and are answered at once. A response that fills its send buffer goes on once the library
+//! Most requests have arrived whole and are answered at once. A response that fills its send buffer goes on once h2
 //! has emptied that, so that it needs no further system call. Only the other streams get a task of their own.
+//!
+//! This module is for speed: `scripts/bench.sh` shows whether it still pays after an upgrade of hyper or h2.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

@@ -1,7 +1,10 @@
-//! Takes queries that are longer than the 64 KiB which the HTTP library allows for an address.
+//! Takes queries that are longer than the 64 KiB which hyper allows for an address.
 //!
-//! The library gets only the start of such a query. This file takes the tail out of the bytes of the connection, counts
+//! hyper gets only the start of such a query. This file takes the tail out of the bytes of the connection, counts
 //! it in the budget of all connections, and gives it to the request as a [`QueryTail`].
+//!
+//! To see whether a newer hyper still needs this module, leave it out and run
+//! `a_longer_query_is_told_the_limit_and_publishes_nothing`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,9 +15,9 @@ use rollcall_core::Limit;
 
 use super::bytes_in_flight::{Held, Hold, PARSED};
 
-/// Bytes of a query that the library gets, up to the end of a character. Each query of this length has a tail.
+/// Bytes of a query that hyper gets, up to the end of a character. Each query of this length has a tail.
 const START: usize = 32 << 10;
-/// Bytes of a refused query that are skipped, so that its sender gets to read the refusal. The library gets the rest,
+/// Bytes of a refused query that are skipped, so that its sender gets to read the refusal. hyper gets the rest,
 /// and ends the connection.
 const SKIPPED: usize = 2 << 20;
 
@@ -42,7 +45,7 @@ impl Tail {
     }
 }
 
-/// The tails whose requests the library has not handed over yet. Its buffer has room for the starts of only a few.
+/// The tails whose requests hyper has not handed over yet. Its buffer has room for the starts of only a few.
 #[derive(Clone, Default)]
 pub struct Tails(Arc<Mutex<VecDeque<QueryTail>>>);
 
@@ -101,7 +104,7 @@ impl LongQueries {
         LongQueries { held, tails, state }
     }
 
-    /// Skips the next bytes of a request line that the library gets and that begin nothing new. Returns their number.
+    /// Skips the next bytes of a request line that hyper gets and that begin nothing new. Returns their number.
     pub fn pass(&mut self, bytes: &[u8]) -> usize {
         match &mut self.state {
             State::Path => memchr::memchr3(b'?', b'#', b'\n', bytes).unwrap_or(bytes.len()),
@@ -115,8 +118,8 @@ impl LongQueries {
         }
     }
 
-    /// Looks at the next bytes of a request line. Returns how many of them belong to a tail and must not reach the library.
-    /// 0 means that the library gets the first byte.
+    /// Looks at the next bytes of a request line. Returns how many of them belong to a tail and must not reach hyper.
+    /// 0 means that hyper gets the first byte.
     pub fn take(&mut self, bytes: &[u8]) -> usize {
         let Some(&first) = bytes.first() else {
             return 0;

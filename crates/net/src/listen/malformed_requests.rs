@@ -1,7 +1,7 @@
-//! Adds a text to the answer for an HTTP/1 request that the HTTP library refuses: malformed ones, and those whose head is
+//! Adds a text to the answer for an HTTP/1 request that hyper refuses: malformed ones, and those whose head is
 //! too large.
 //!
-//! The library answers such a request itself, with an empty body, and closes the connection. This module finds that
+//! hyper answers such a request itself, with an empty body, and closes the connection. This module finds that
 //! answer by its first bytes and replaces it. No other answer begins with these bytes. It also counts the refusals that
 //! have a limit.
 
@@ -18,7 +18,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use super::long_queries::LongQueries;
 use super::one_length::OneLength;
 
-/// What follows the status in each answer of the library.
+/// What follows the status in each answer of hyper.
 const EMPTY: &[u8] = b"\r\nconnection: close\r\ncontent-length: 0\r\n";
 const MALFORMED: &str = "the request cannot be read: this port speaks HTTP without TLS; quotes, braces, blanks and the \
     like must be percent-escaped in an address or query";
@@ -28,10 +28,10 @@ const LARGE_HEAD: &str = "above the limit http_headers: at most 100 headers, and
 const LONG_ADDRESS: &str = "above the limit query_bytes: at most 524288 bytes in a query about configurations, form_bytes in most \
     others, and 32000 in a path; send more in the body";
 
-/// An answer of the library: its status, our text, and the limit that the request was above.
+/// An answer of hyper: its status, our text, and the limit that the request was above.
 type Refusal = (&'static str, &'static str, Option<Limit>);
 
-/// Longest request line that the library takes, in bytes, without method and version.
+/// Longest request line that hyper takes, in bytes, without method and version.
 const MAX_LINE: usize = u16::MAX as usize - 1;
 
 const LONG_LINE: Refusal = ("HTTP/1.1 414 URI Too Long", LONG_ADDRESS, Some(Limit::QueryBytes));
@@ -51,7 +51,7 @@ pub(super) struct Explain<S> {
     lengths: OneLength,
     has_two_lengths: bool,
     queries: Option<LongQueries>,
-    /// Bytes of the latest request line that the library has got.
+    /// Bytes of the latest request line that hyper has got.
     n_in_line: usize,
     /// True when the last of these bytes has ended that line.
     is_line_whole: bool,
@@ -61,7 +61,7 @@ pub(super) struct Explain<S> {
     node: Option<Arc<Node>>,
 }
 
-/// The refusal that an answer of the library begins with.
+/// The refusal that an answer of hyper begins with.
 fn refusal(bytes: &[u8]) -> Option<&'static Refusal> {
     let is_meant = |(status, ..): &&Refusal| {
         let rest = bytes.strip_prefix(status.as_bytes());
@@ -91,13 +91,13 @@ impl<S> Explain<S> {
         }
     }
 
-    /// The same connection, with the tails of long queries taken out of what the library reads.
+    /// The same connection, with the tails of long queries taken out of what hyper reads.
     pub(super) fn with_long_queries(self, queries: LongQueries) -> Self {
         let queries = Some(queries);
         Explain { queries, ..self }
     }
 
-    /// Follows received bytes. Moves those for the library to the front, and returns their number.
+    /// Follows received bytes. Moves those for hyper to the front, and returns their number.
     fn follow(&mut self, bytes: &mut [u8]) -> usize {
         let (mut n_seen, mut n_kept) = (0, 0);
         while let Some(rest) = bytes.get_mut(n_seen..).filter(|rest| !rest.is_empty()) {
@@ -139,7 +139,7 @@ impl<S: AsyncWrite + Unpin> Explain<S> {
         length: usize,
     ) -> Poll<io::Result<usize>> {
         if self.rest.is_empty() {
-            // The library blames the headers whenever its buffer is full.
+            // hyper blames the headers whenever its buffer is full.
             let is_line_too_long = refusal.2.is_some() && self.n_in_line > MAX_LINE;
             let (status, text, limit) = if is_line_too_long { &LONG_LINE } else { refusal };
             if let (Some(limit), Some(node)) = (limit, &self.node) {

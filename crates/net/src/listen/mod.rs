@@ -5,8 +5,8 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `protocols.rs` | the limits of the HTTP library, and why it ends a connection |
-//! | `frame_pacing.rs` | how much of HTTP/2 the library reads at a time; floods of resets |
+//! | `protocols.rs` | the limits of hyper, and why it ends a connection |
+//! | `frame_pacing.rs` | how much of HTTP/2 h2 reads at a time; floods of resets |
 //! | `first_byte.rs` | waits until a connection sends anything |
 //! | `deferred_eof.rs` | lets a handler begin although its caller has closed the connection |
 //! | `proxy_protocol.rs` | the header in which a load balancer names its client |
@@ -14,7 +14,7 @@
 //! | `bytes_in_flight.rs`, `budget_sum.rs` | one budget for requests, answers and pushes of all connections |
 //! | `unread_answers.rs` | clients that do not read their answers |
 //! | `malformed_requests.rs` | a text for requests that are no HTTP, or whose head is too large |
-//! | `long_queries.rs` | queries that are longer than the HTTP library allows |
+//! | `long_queries.rs` | queries that are longer than hyper allows |
 //! | `unread_bytes.rs` | counts what clients have not read |
 //! | `sockets_per_address.rs` | limits the sockets of one address |
 //! | `one_length.rs` | refuses requests that say in two ways how long they are |
@@ -453,7 +453,7 @@ impl Requests {
             }
             () = self.held.must_end() => Ending::AtOnce(Some(CloseReason::Memory)),
             () = stop.cancelled() => Ending::Graceful(None),
-            // The library has a time limit only for heads of HTTP/1.
+            // hyper has a time limit only for heads of HTTP/1.
             () = self.asked.not_in_time(header_limit) => Ending::Graceful(None),
             () = self.unread.stalled() => Ending::Graceful(Some(CloseReason::Unread)),
             () = async {

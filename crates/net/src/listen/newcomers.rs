@@ -1,4 +1,4 @@
-//! A limited number of places for callers who have connected and not said anything useful yet.
+//! Slowloris protection: a limited number of places for callers who have connected and not said anything useful yet.
 //!
 //! When all places are taken, the oldest one of the address with the most places gives way. So idle sockets cannot keep out
 //! a new client, and one address cannot push out the clients of others. In a burst of clients, each would lose its place

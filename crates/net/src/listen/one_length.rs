@@ -1,9 +1,12 @@
-//! Refuses HTTP/1 requests that say in two ways how long their body is: `Content-Length` and `Transfer-Encoding`.
+//! Prevents request smuggling: refuses HTTP/1 requests that have both `Content-Length` and `Transfer-Encoding`.
 //!
 //! A proxy in front may follow one of the headers, and this server the other. Then the end of a body becomes a request
-//! that the proxy has never seen. The HTTP library takes such requests and may hide one of the headers. So this file
-//! follows the raw bytes of a connection, and spoils the second header. The library then refuses the request as
+//! that the proxy has never seen. hyper takes such requests and may hide one of the headers. So this file
+//! follows the raw bytes of a connection, and spoils the second header. hyper then refuses the request as
 //! malformed, and closes the connection.
+//!
+//! To see whether a newer hyper still needs this module, leave it out and run
+//! `a_request_with_two_lengths_is_refused_and_nothing_behind_it_is_read`.
 
 const CONTENT_LENGTH: &[u8] = b"content-length";
 const TRANSFER_ENCODING: &[u8] = b"transfer-encoding";

@@ -1,6 +1,6 @@
-//! The limits of the HTTP library, and the reasons for which it ends a connection.
+//! The limits of hyper, and the reasons for which it ends a connection.
 //!
-//! | limit of HTTP/2 in the library | here |
+//! | limit of HTTP/2 in hyper and h2 | here |
 //! |---|---|
 //! | 20 streams that are reset before their request is handed over | `frame_pacing.rs` limits the rate of resets |
 //! | 1,024 streams in the life of a connection that it refuses, or resets for late frames | the same |
@@ -23,7 +23,7 @@ use super::inline_streams::InlineStreams;
 
 /// Largest number of requests in progress, and so of unread answers, on one HTTP/2 connection.
 const MAX_STREAMS: u32 = 256;
-/// Largest head of an HTTP/1 request, in bytes. The start of a query is part of the head. On HTTP/2 the library allows 16 KiB.
+/// Largest head of an HTTP/1 request, in bytes. The start of a query is part of the head. On HTTP/2 hyper allows 16 KiB.
 const MAX_HEAD: usize = 128 << 10;
 /// Largest number of bytes of one HTTP/2 answer in the send buffer.
 const SEND_BUFFER: usize = 64 << 10;
@@ -35,7 +35,7 @@ const CONNECTION_WINDOW: u32 = 4 * STREAM_WINDOW;
 /// The HTTP/1 and HTTP/2 server, with the limits for all connections.
 pub(super) fn server(header_limit: Duration, streams: InlineStreams) -> Builder<InlineStreams> {
     let mut builder = Builder::new(streams);
-    // The default of the library is that of `Limit::HttpHeaders`. With `max_headers` it would fill an array for each request.
+    // The default of hyper is that of `Limit::HttpHeaders`. With `max_headers` it would fill an array for each request.
     builder
         .http1()
         .timer(HeadTimer::default())
@@ -71,7 +71,7 @@ pub(super) fn close_reason(error: &(dyn Error + 'static)) -> Option<CloseReason>
     }
 }
 
-/// True when the library has refused an HTTP/1 request because its head is too large.
+/// True when hyper has refused an HTTP/1 request because its head is too large.
 pub(super) fn is_head_too_large(error: &(dyn Error + 'static)) -> bool {
     error.downcast_ref().is_some_and(hyper::Error::is_parse_too_large)
 }

@@ -1,11 +1,11 @@
 //! Finds answers that clients do not read. Such answers need memory, so their connections are closed.
 //!
 //! On HTTP/1, the socket takes no data, and the write timeout of the socket closes the connection. On HTTP/2, the
-//! socket may take data while the window of one stream stays closed. So this module sends long answers in parts. The
-//! library asks for the next part only when the window is open. If it asks for no part, the client does not read the
+//! socket may take data while the window of one stream stays closed. So this module sends long answers in parts.
+//! hyper asks for the next part only when the window is open. If it asks for no part, the client does not read the
 //! answer.
 //!
-//! Sometimes the library asks for a part, but the answer has no data yet. An example is the stream of a quiet link
+//! Sometimes hyper asks for a part, but the answer has no data yet. An example is the stream of a quiet link
 //! between members. Such an answer does not count as unread.
 
 use std::pin::Pin;

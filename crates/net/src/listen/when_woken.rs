@@ -1,7 +1,7 @@
 //! Gives a part of a task a waker of its own.
 //!
 //! The part is polled only when it was woken, so a request does not pay for the timers and signals of its connection. And
-//! a part that wakes itself, as the HTTP library does for each request, goes on at once. The runtime would put the task
+//! a part that wakes itself, as hyper does for each request, goes on at once. The runtime would put the task
 //! at the end of its queue, and wake another thread for it.
 
 use std::future::poll_fn;

@@ -29,7 +29,7 @@ pub enum TlsError {
         /// What is wrong with the file.
         flaw: Flaw,
     },
-    /// The library refuses the settings.
+    /// rustls or rcgen refuses the settings.
     #[error("cannot set up TLS: {0}")]
     Library(String),
 }

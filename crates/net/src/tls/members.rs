@@ -103,7 +103,7 @@ fn own_authorities(settings: &TlsSettings, authority: &Pem) -> Result<RootCertSt
 }
 
 fn made_up_identity() -> Result<Arc<CertifiedKey>, TlsError> {
-    // The default of the library is P-384, which makes each handshake many times slower.
+    // The default of rcgen is P-384, which makes each handshake many times slower.
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(TlsError::library)?;
     let made = CertificateParams::default()
         .self_signed(&key)
