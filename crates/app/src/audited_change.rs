@@ -9,7 +9,7 @@ use crate::application::Application;
 use crate::audit::{Entry, Target, Verdict};
 
 /// How a change has failed. The text of a failure may repeat a part of a configuration, so the log does not get it.
-pub struct Failed {
+pub struct ChangeFailure {
     /// The reason, if the caller lacks credentials or a permission.
     pub denial: Option<Denial>,
     /// True when the caller may not make this change, for example because of a rule.
@@ -29,12 +29,12 @@ pub(crate) fn note_forbidden_item() {
 
 /// Waits for `work`, and writes `entry` with what has changed of the `targets`. `outcome` adds the notes of the handler to
 /// the entry, and returns its failure. The entry is written also when the caller goes away.
-pub async fn serve<T>(
+pub async fn run<T>(
     app: &Application,
     entry: Entry,
     targets: Vec<Target>,
     work: impl Future<Output = T>,
-    outcome: impl FnOnce(&T, &mut Entry) -> Option<Failed>,
+    outcome: impl FnOnce(&T, &mut Entry) -> Option<ChangeFailure>,
 ) -> T {
     let mut begun = app.audit().begin(entry);
     let (node, table) = (app.executor().node(), app.configurations().table());
@@ -46,14 +46,37 @@ pub async fn serve<T>(
         || failed.as_ref().is_some_and(|failed| failed.is_forbidden);
     let verdict;
     (verdict, begun.entry.reason) = match failed {
-        Some(Failed {
+        Some(ChangeFailure {
             denial: Some(denial), ..
         }) => (Verdict::Refused, denial.name().to_owned()),
         // What has changed something stays among the changes, which refusals cannot push out.
         _ if is_forbidden && begun.entry.changes.is_empty() => (Verdict::Refused, "forbidden".to_owned()),
-        Some(Failed { status, .. }) => (Verdict::Failed, status),
+        Some(ChangeFailure { status, .. }) => (Verdict::Failed, status),
         None => (Verdict::Done, String::new()),
     };
     begun.end(verdict).await;
     result
+}
+
+/// The denial and the status of a [`ChangeFailure`], as earlier releases have them.
+#[doc(hidden)]
+pub type Failed = (Option<Denial>, String);
+
+/// [`run`], as earlier releases have it.
+#[doc(hidden)]
+pub async fn serve<T>(
+    app: &Application,
+    entry: Entry,
+    targets: Vec<Target>,
+    work: impl Future<Output = T>,
+    outcome: impl FnOnce(&T, &mut Entry) -> Option<Failed>,
+) -> T {
+    run(app, entry, targets, work, |result, entry| {
+        outcome(result, entry).map(|(denial, status)| ChangeFailure {
+            denial,
+            is_forbidden: false,
+            status,
+        })
+    })
+    .await
 }

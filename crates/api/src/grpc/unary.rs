@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rollcall_app::application::Application;
 use rollcall_app::audit::{Target, Verdict};
-use rollcall_app::audited_change::{self, Failed};
+use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_app::callers::observation::Observation;
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::events::refusals::Refused;
@@ -319,9 +319,9 @@ async fn handle_audited<'a>(request: impl Request<'a>, context: &Context<'_>, na
         let reply: Reply = request.handle(context)?.into();
         reply.answer().await
     };
-    audited_change::serve(context.app, entry, targets, handling, |answer, _| {
+    audited_change::run(context.app, entry, targets, handling, |answer, _| {
         let failure = answer.as_ref().err()?;
-        Some(Failed {
+        Some(ChangeFailure {
             denial: failure.denial,
             is_forbidden: failure.error_code == 403,
             status: failure.error_code.to_string(),

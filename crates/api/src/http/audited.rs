@@ -1,7 +1,7 @@
 //! Which HTTP requests stand in the audit log, and what their entries have.
 
 use rollcall_app::audit::{Entry, Target, short};
-use rollcall_app::audited_change::{self, Failed};
+use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_node::Verb;
 use serde_json::Value;
 
@@ -69,15 +69,15 @@ pub async fn serve(
         params.get("clusterName"),
     );
     let work = operation.serve(app, &params);
-    audited_change::serve(app.application(), entry, targets, work, |result, entry| {
+    audited_change::run(app.application(), entry, targets, work, |result, entry| {
         entry.changes.append(&mut noted.lock());
         match result {
-            Ok(reply) => failure_in(reply).map(|status| Failed {
+            Ok(reply) => failure_in(reply).map(|status| ChangeFailure {
                 denial: None,
                 is_forbidden: false,
                 status,
             }),
-            Err(failure) => Some(Failed {
+            Err(failure) => Some(ChangeFailure {
                 denial: failure.denial,
                 is_forbidden: failure.status.as_u16() == 403,
                 status: failure.status.to_string(),

@@ -10,7 +10,7 @@ use rollcall_api_types::configurations::AUTHOR;
 use rollcall_api_types::endpoint::PREFIX;
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_app::audit::{Target, Verdict, short};
-use rollcall_app::audited_change::{self, Failed};
+use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
@@ -113,10 +113,10 @@ async fn serve(
             .get("ip")
             .zip(params.get("port").and_then(|port| port.parse().ok()));
         let targets = Target::of(subject, address, params.get("cluster"));
-        audited_change::serve(app.application(), entry, targets, served, |result, entry| {
+        audited_change::run(app.application(), entry, targets, served, |result, entry| {
             notes.move_to(entry);
             let failure = result.as_ref().err()?;
-            Some(Failed {
+            Some(ChangeFailure {
                 denial: failure.denial,
                 is_forbidden: failure.status().as_u16() == 403,
                 status: failure.status().to_string(),

@@ -122,7 +122,7 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let accounts = AccountRestore::begin(app.application(), &known, keeps_times).await?;
     let report = wants_report.then(|| accounts.report(&known));
     if !is_check {
-        restore.write_all(known, &accounts).await?;
+        restore.write_part(known, &accounts).await?;
     }
     Ok(report.map_or_else(|| Reply::done(params.api()), |report| Reply::bare(&report)))
 }
