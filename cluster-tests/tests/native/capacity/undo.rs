@@ -86,3 +86,20 @@ async fn tags_that_the_last_change_has_added_are_taken_back() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn an_undo_does_not_remove_what_a_restore_has_brought_back() -> Result<()> {
+    let lost = Cluster::start(1).await;
+    for text in ["good", "bad"] {
+        lost.node(0).http().eventually_publish("G", "pay", text).await;
+    }
+    let rebuilt = Cluster::start(1).await;
+    let shell = shell_at(rebuilt.node(0))?;
+    let address = lost.node(0).address();
+    let restore = format!("rollcall backup saved --node {address} && rollcall restore saved");
+    shell.shows(&restore, &[]).await?;
+    let undo = "rollcall config undo -g G pay";
+    shell.fails(undo, 1, "no history of its last change").await?;
+    assert_eq!(shell.ok("rollcall config get -g G pay").await?.trim(), "bad");
+    Ok(())
+}

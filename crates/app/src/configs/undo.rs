@@ -35,6 +35,10 @@ impl Configurations {
             return Ok(false);
         };
         if last.what == What::Created {
+            // Only a copy, as from a backup or a bridge, has no address. Its last change was made elsewhere.
+            if last.which == Which::Formal && last.by.ip.is_empty() {
+                return Ok(false);
+            }
             return self.undo_creation(key, last.which, author, exec).await;
         }
         if last.which == Which::Beta {
