@@ -149,17 +149,18 @@ pub(crate) fn respond(node: &RaftNode, other: Hello) -> RpcResponse {
 /// What this node says about itself, to the node with this id and address if these are known.
 pub(crate) fn hello(node: &RaftNode, to: Option<(NodeId, &str)>) -> Hello {
     let membership = node.membership();
+    let leader = node.leader();
     let details = Details {
         cluster: node.peers.cluster().into(),
         identity_state: node.peers.identity_state(),
-        leader: node.leader(),
+        leader,
         expects_at: to.and_then(|(id, address)| node.address_of(id).filter(|accepted| accepted != address)),
         knows_predecessor: to.is_some_and(|(id, address)| {
             membership
                 .nodes()
                 .any(|(other, member)| *other != id && member.addr == address)
         }),
-        n_lost_to_leader: node.n_lost_to_leader.load(Ordering::Relaxed),
+        n_lost_to_leader: leader.map_or(0, |leader| node.lost_to_leader.count(leader)),
     };
     Hello {
         id: node.id(),

@@ -1,7 +1,6 @@
 //! Makes a leader step down if its heartbeats arrive, but writes do not reach it. The others would never elect another one.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
@@ -74,24 +73,19 @@ fn n_lost(member: &Hello, leader: NodeId) -> u8 {
 /// Sends large probes to the leader while any member loses messages to it, as long as the store runs. A write that never
 /// arrives leaves no trace at the leader, and one member alone cannot tell whose link is at fault.
 pub(crate) async fn probe(node: Arc<RaftNode>) {
-    let mut probed = None;
     loop {
         sleep(PROBE_INTERVAL).await;
-        let leader = node.leader().filter(|leader| *leader != node.id());
-        let is_same = std::mem::replace(&mut probed, leader) == leader;
-        let n_before = node.n_lost_to_leader.load(Ordering::Relaxed);
-        let n_now = match leader.filter(|_| is_same) {
-            Some(leader)
-                if n_before > 0 || node.peers.present().iter().any(|other| n_lost(other, leader) > 0) =>
-            {
-                match node.peers.probe(leader, PROBE_SIZE, PROBE_TIMEOUT).await {
-                    Err(AskError::Late) => n_before.saturating_add(1),
-                    _ => 0,
-                }
-            }
-            _ => 0,
+        let Some(leader) = node.leader().filter(|leader| *leader != node.id()) else {
+            node.lost_to_leader.clear();
+            continue;
         };
-        node.n_lost_to_leader.store(n_now, Ordering::Relaxed);
+        let n_before = node.lost_to_leader.count(leader);
+        let is_suspect = n_before > 0 || node.peers.present().iter().any(|other| n_lost(other, leader) > 0);
+        if is_suspect && let Err(AskError::Late) = node.peers.probe(leader, PROBE_SIZE, PROBE_TIMEOUT).await {
+            node.lost_to_leader.raise(leader, n_before.saturating_add(1));
+        } else {
+            node.lost_to_leader.clear();
+        }
     }
 }
 
@@ -99,7 +93,7 @@ pub(crate) async fn probe(node: Arc<RaftNode>) {
 pub(crate) fn problem(node: &RaftNode) -> Option<StoreProblem> {
     let leader = node
         .leader()
-        .filter(|_| node.n_lost_to_leader.load(Ordering::Relaxed) >= N_LOST)?;
+        .filter(|leader| node.lost_to_leader.count(*leader) >= N_LOST)?;
     let member = node.address_of(leader)?;
     Some(StoreProblem::LeaderUnreachable { member })
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use openraft::{Config, ServerState, SnapshotPolicy};
@@ -16,6 +16,7 @@ use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::local_faults::LocalFaults;
 use crate::log::RaftLog;
+use crate::lost_messages::LostMessages;
 use crate::messages::{Hello, IdentityState, RpcRequest, RpcResponse};
 use crate::peers::{AskError, Peers};
 use crate::problem::StoreProblem;
@@ -94,8 +95,8 @@ pub(crate) struct RaftNode {
     pub(crate) is_successor: AtomicBool,
     /// When this node has last stepped down as the leader.
     pub(crate) stepped_down: Mutex<Option<Instant>>,
-    /// Number of writes and probes in a row that the leader has not answered.
-    pub(crate) n_lost_to_leader: AtomicU8,
+    /// The writes and probes in a row that the leader has not answered.
+    pub(crate) lost_to_leader: LostMessages,
     /// The progress of the other members, while this node leads.
     pub(crate) progress: Progress,
     /// The largest number of committed entries that a leader has told this node.
@@ -170,7 +171,7 @@ impl RaftNode {
             is_draining: AtomicBool::new(false),
             is_successor: AtomicBool::new(false),
             stepped_down: Mutex::new(None),
-            n_lost_to_leader: AtomicU8::new(0),
+            lost_to_leader: LostMessages::default(),
             progress: replication.progress,
             n_committed: watch::Sender::new(0),
             is_behind: watch::Sender::new(false),

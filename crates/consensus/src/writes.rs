@@ -363,7 +363,7 @@ pub(crate) async fn propose(node: &RaftNode, proposal: Proposal) -> Result<(u64,
             Ok(_) => Err(LeaderError::Changed),
             Err(error) => {
                 if matches!(error, AskError::Late) {
-                    node.n_lost_to_leader.fetch_max(1, Ordering::Relaxed);
+                    node.lost_to_leader.raise(leader, 1);
                 }
                 Err(LeaderError::Unanswered(error))
             }

@@ -106,6 +106,11 @@ mod slow {
             }
             put(&cluster.store(others[0]), "large", &[0; 3_000]).await;
             assert!(began.elapsed() < 2 * RESUMED, "{:?}", began.elapsed());
+            let problems = cluster.status(others[0]).problems.join("; ");
+            assert!(
+                !problems.contains("large messages to it are lost"),
+                "the new leader is blamed: {problems}"
+            );
 
             let term = cluster.status(others[0]).term;
             put_once(&cluster.store(leader), "lost", &[0; 3_000])
