@@ -307,6 +307,12 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
         lost.kill();
         fs::remove_dir_all(lost.dir().join("data"))?;
     }
+    eventually("the survivor has no leader", FOUNDED, || async {
+        let operator = survivor.operator();
+        ensure!(operator.metric("rollcall_replicated_has_leader").await? == 0.0);
+        Ok(())
+    })
+    .await;
     for lost in &cluster.nodes()[1..] {
         lost.start();
     }
