@@ -131,8 +131,12 @@ async fn wins_pre_vote(node: &RaftNode, membership: &Membership, n_vetoes_left: 
 }
 
 /// True when the lists have dropped this node, or it has just stepped down. It may have the longest log, and would win.
+/// Also true when it is congested: the leader's heartbeats may only be late, unless that has named it as its successor.
 fn should_yield(node: &RaftNode) -> bool {
-    has_just_stepped_down(node) || node.voter_lists().successors_of(node.id()).next().is_some()
+    let may_miss_heartbeats = node.peers.is_congested() && !node.is_successor.load(Ordering::Relaxed);
+    may_miss_heartbeats
+        || has_just_stepped_down(node)
+        || node.voter_lists().successors_of(node.id()).next().is_some()
 }
 
 /// True when this node has tried to step down within the last minute.

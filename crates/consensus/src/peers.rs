@@ -49,6 +49,11 @@ pub trait Transport: Send + Sync + 'static {
     ///
     /// [`Store::receive`]: crate::Store::receive
     fn send(&self, address: &str, message: Bytes) -> Sending;
+
+    /// True while this node is so short of CPU time that messages may wait in it. It then waits longer for a silent leader.
+    fn is_congested(&self) -> bool {
+        false
+    }
 }
 
 /// Reason why a request has no response.
@@ -157,6 +162,11 @@ impl Peers {
 
     pub(crate) fn set_identity_state(&self, identity_state: IdentityState) {
         *self.0.identity_state.write() = identity_state;
+    }
+
+    /// See [`Transport::is_congested`].
+    pub(crate) fn is_congested(&self) -> bool {
+        self.0.transport.is_congested()
     }
 
     /// True when this process must neither vote, lead nor write.

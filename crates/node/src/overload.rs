@@ -116,6 +116,11 @@ impl Overload {
         last.is_some_and(|last| now.mono.since(last) <= within)
     }
 
+    /// True when tasks have lately waited long, and not only once.
+    pub fn is_congested(&self) -> bool {
+        self.history.lock().pressure > MAX_SAMPLE_INTERVAL
+    }
+
     /// True when the last wait was too long.
     pub fn is_behind(&self) -> bool {
         self.behind_since.load(Ordering::Relaxed) != 0
@@ -227,6 +232,17 @@ mod tests {
             6,
             "counted anew"
         );
+    }
+
+    #[test]
+    fn one_pause_is_no_congestion_and_lasting_waits_are() {
+        let overload = Overload::new(Millis(0));
+        overload.note_wait(Micros(9_000_000), at(10_000));
+        assert!(!overload.is_congested());
+        overload.note_wait(Micros(300_000), at(10_300));
+        assert!(overload.is_congested());
+        overload.note_wait(Micros(100), at(11_000));
+        assert!(!overload.is_congested());
     }
 
     #[test]

@@ -7,6 +7,7 @@ mod accidents;
 mod bootstrap_and_growth;
 mod command_levels;
 mod compaction;
+mod congestion;
 mod damaged_files;
 mod divergence;
 mod linearizable;

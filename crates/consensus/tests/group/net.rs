@@ -64,6 +64,8 @@ pub(crate) struct Net {
     pub(crate) forger: Mutex<Option<Forger>>,
     /// Nodes that introduce themselves as the first versions do, without a level of commands.
     pub(crate) older: Mutex<BTreeSet<String>>,
+    /// Nodes that are short of CPU time.
+    pub(crate) congested: Mutex<BTreeSet<String>>,
 }
 
 /// The network as one node sees it.
@@ -90,6 +92,10 @@ impl Transport for Wire {
                 None => std::future::pending().await,
             }
         })
+    }
+
+    fn is_congested(&self) -> bool {
+        self.net.congested.lock().contains(&self.own)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::net::{Cluster, put, put_once, read};
 const RESUMED: Duration = Duration::from_secs(10);
 
 /// A settled group with its leader, and the other nodes.
-async fn group_of(n_nodes: usize, seed: u64) -> (Cluster, usize, Vec<usize>) {
+pub(crate) async fn group_of(n_nodes: usize, seed: u64) -> (Cluster, usize, Vec<usize>) {
     let cluster = Cluster::seeded(n_nodes, seed).await;
     let mut nodes: Vec<usize> = (0..n_nodes).collect();
     cluster.settled(&nodes).await;

@@ -65,6 +65,7 @@ impl Transport for Alone {
 struct StoreTransport {
     peers: Peers,
     runtime: Handle,
+    exec: Executor,
 }
 
 impl Transport for StoreTransport {
@@ -75,6 +76,10 @@ impl Transport for StoreTransport {
         }
         let task = AbortOnDropHandle::new(self.runtime.spawn(sending));
         Box::pin(async move { task.await.map_err(SendError::new)? })
+    }
+
+    fn is_congested(&self) -> bool {
+        self.exec.node().overload.is_congested()
     }
 }
 
@@ -109,6 +114,7 @@ impl ReplicatedStore {
             Some(peers) => Arc::new(StoreTransport {
                 peers: peers.clone(),
                 runtime: runtime.handle().clone(),
+                exec: exec.clone(),
             }),
             None => Arc::new(Alone),
         };

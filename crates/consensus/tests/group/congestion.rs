@@ -1,0 +1,41 @@
+//! Members that are short of CPU time get the leader's heartbeats late.
+
+use std::time::Duration;
+
+use rollcall_consensus::Role;
+use tokio::time::{Instant, sleep};
+
+use crate::unreached_leader::group_of;
+
+#[tokio::test(start_paused = true)]
+async fn congested_members_keep_a_late_leader_and_replace_a_dead_one() {
+    let (cluster, leader, others) = group_of(3, 1).await;
+    cluster.net.congested.lock().extend(cluster.addresses.clone());
+    let term = cluster.status(leader).term;
+    cluster.cut(leader, true);
+    sleep(Duration::from_millis(1_800)).await;
+    cluster.cut(leader, false);
+    sleep(Duration::from_secs(5)).await;
+    assert_eq!(cluster.status(others[0]).term, term);
+
+    cluster.kill(leader).await;
+    let killed = Instant::now();
+    cluster.until(|| cluster.leader().is_some()).await;
+    assert!(
+        killed.elapsed() < Duration::from_secs(4),
+        "{:?}",
+        killed.elapsed()
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_member_takes_the_lead_before_a_congested_one() {
+    for idle in 0..2 {
+        let (cluster, leader, others) = group_of(3, 1).await;
+        let congested = cluster.addresses[others[1 - idle]].clone();
+        cluster.net.congested.lock().insert(congested);
+        cluster.kill(leader).await;
+        sleep(Duration::from_secs(2)).await;
+        assert_eq!(cluster.status(others[idle]).role, Role::Leader);
+    }
+}
