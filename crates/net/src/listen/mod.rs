@@ -115,6 +115,11 @@ pub trait App: Send + Sync + 'static {
 
     /// Called when a connection has ended. `reason` is there if the port has ended a connection in use on its own.
     fn ended(&self, transport: &Transport, reason: Option<CloseReason>);
+
+    /// Starts the tasks of its connections and requests; by default as ordinary ones.
+    fn priority_tasks(&self) -> PriorityTasks {
+        PriorityTasks::default()
+    }
 }
 
 /// Reason why a request gets no answer from its handler.
@@ -149,8 +154,6 @@ pub struct Port {
     pub proxies: Arc<TrustedProxies>,
     /// Connections that break the rules of the PROXY protocol.
     pub refused_headers: Arc<RefusedHeaders>,
-    /// Starts the tasks of connections and requests; by default as ordinary ones.
-    pub priority: PriorityTasks,
 }
 
 impl Port {
@@ -167,7 +170,6 @@ impl Port {
             tls: None,
             proxies: Arc::default(),
             refused_headers: Arc::default(),
-            priority: PriorityTasks::default(),
         }
     }
 
@@ -186,6 +188,7 @@ impl Port {
 /// # Cancellation
 /// Accepts no more connections. Open connections go on in separate tasks.
 pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
+    let priority = port.app.priority_tasks();
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -195,7 +198,7 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
             Ok(accepted) if port.proxies.forwarding == Forwarding::ProxyProtocol => {
                 let place = port.newcomers.silent.place(accepted.remote.ip());
                 let serving = proxied_connection(accepted.boxed(), place, port.clone());
-                port.priority.spawn(tasks.track_future(serving));
+                priority.spawn(tasks.track_future(serving));
             }
             Ok(Accepted {
                 stream,
@@ -208,8 +211,7 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
                 let place = port.newcomers.silent.place(remote.ip());
                 let serving = connection(stream, remote, local, place, port.clone());
                 // An async block would have room for the future twice.
-                port.priority
-                    .spawn(tasks.track_future(serving.map(|()| drop(socket))));
+                priority.spawn(tasks.track_future(serving.map(|()| drop(socket))));
             }
             Err(error) => {
                 warn!(%error, "cannot accept a connection");
@@ -324,7 +326,6 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         header_limit,
         in_flight,
         sockets,
-        priority,
         ..
     } = port;
     let shared = Arc::new(Requests {
@@ -344,7 +345,7 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
     stream.set_write_timeout(Some(UNREAD_TIMEOUT));
     let socket = BatchedWrites::new(Box::pin(stream), shared.held.clone());
     let paced = FramePacing::new(socket.clone(), clock);
-    let streams = InlineStreams::new(priority);
+    let streams = InlineStreams::new(shared.app.priority_tasks());
     let builder = protocols::server(header_limit, streams.clone());
     let mut connection = pin!({
         let queries = LongQueries::new(shared.held.clone(), shared.tails.clone());

@@ -14,6 +14,7 @@ use rollcall_distro::message::Seal;
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::bytes_in_flight::RequestBody;
 use rollcall_net::listen::{self, Answering, App, Port, Unserved};
+use rollcall_net::priority::PriorityTasks;
 use rollcall_net::sockets::Listener;
 use rollcall_net::tls::handshake::PortTls;
 use rollcall_node::CloseReason;
@@ -52,7 +53,6 @@ pub(crate) async fn run(
     info!(address = ?listener.local_addr().ok(), "peer port is open");
     let clock = peering.executor.clock().clone();
     let stop = peering.shutdown.clone();
-    let priority = peering.priority.clone();
     let app = PeerPort {
         router: router(&peering),
         peering,
@@ -60,7 +60,6 @@ pub(crate) async fn run(
     };
     let port = Port {
         tls,
-        priority,
         ..Port::new(app, clock, stop)
     };
     listen::serve(listener, port, TaskTracker::new()).await;
@@ -131,6 +130,10 @@ fn forbidden(uri: &Uri, reason: String) -> http::Response<Body> {
 }
 
 impl App for PeerPort {
+    fn priority_tasks(&self) -> PriorityTasks {
+        self.peering.priority.clone()
+    }
+
     fn call(&self, transport: &Arc<Transport>, request: http::Request<RequestBody>) -> Answering {
         let remote = transport.remote();
         if self.peering.requires_tls && !transport.has_tls() {
