@@ -64,7 +64,8 @@ impl Import<'_> {
             let draft = draft_of(item.clone(), Condition::None, self.author.clone());
             configurations.check(&draft, self.exec).await?;
         }
-        self.write_all(items).await
+        let (done, _) = self.write_all(items).await?;
+        Ok(done)
     }
 
     /// The copy of a configuration in the namespace `to`, with another group and data id where one is given. `None`: there is

@@ -45,9 +45,6 @@ pub enum ImportError {
     /// Each configuration in the zip file breaks a rule. Names the first ones.
     #[error("{}", .0.join("; "))]
     AllRefused(Vec<String>),
-    /// The same, where each named one needs a review or a rollout.
-    #[error("{}", .0.join("; "))]
-    AllForbidden(Vec<String>),
     /// What should name a configuration to copy is no number.
     #[error("{0} is no id of a configuration")]
     NoId(String),
@@ -64,8 +61,6 @@ pub struct ImportSummary {
     pub failed: Vec<(String, String)>,
     /// Entries that break a rule, or are no configurations.
     pub refused: Vec<String>,
-    /// Number of entries at the start of `refused` that need a review or a rollout.
-    pub(super) n_leading_forbidden: usize,
 }
 
 /// One import at a node.
@@ -82,6 +77,14 @@ pub struct Import<'a> {
     pub options: Options,
     /// Takes the changes for the audit log.
     pub note: &'a (dyn Fn(Vec<Changed>) + Sync),
+}
+
+/// An entry that was not imported.
+pub(super) struct RefusedEntry {
+    /// Its name and the reason.
+    pub(super) text: String,
+    /// True when it needs a review or a rollout.
+    pub(super) is_forbidden: bool,
 }
 
 struct ItemResult {
@@ -140,8 +143,11 @@ impl Import<'_> {
         Ok(outcomes)
     }
 
-    /// Publishes the items, but none unless the sender may write all.
-    pub(super) async fn write_all(&self, items: Vec<Item>) -> Result<ImportSummary, ImportError> {
+    /// Publishes the items, but none unless the sender may write all. Returns the refused ones also with their causes.
+    pub(super) async fn write_all(
+        &self,
+        items: Vec<Item>,
+    ) -> Result<(ImportSummary, Vec<RefusedEntry>), ImportError> {
         let mut names = Vec::with_capacity(items.len());
         for item in &items {
             let key = ConfigurationKey::new(&item.namespace, &item.group, &item.data_id);
@@ -149,18 +155,20 @@ impl Import<'_> {
             names.push((item.group.clone(), item.data_id.clone()));
         }
         let mut done = ImportSummary::default();
+        let mut refused = Vec::new();
         for ((group, data_id), result) in names.into_iter().zip(self.publish_items(items).await?) {
-            if result.is_forbidden && done.n_leading_forbidden == done.refused.len() {
-                done.n_leading_forbidden += 1;
-            }
             match result.outcome {
                 Outcome::Created | Outcome::Replaced => done.n_written += 1,
                 Outcome::Exists if self.options.policy == Policy::Abort => done.failed.push((group, data_id)),
-                Outcome::Refused(rule) => done.refused.push(format!("{group}/{data_id}: {rule}")),
+                Outcome::Refused(rule) => refused.push(RefusedEntry {
+                    text: format!("{group}/{data_id}: {rule}"),
+                    is_forbidden: result.is_forbidden,
+                }),
                 _ => done.skipped.push((group, data_id)),
             }
         }
-        Ok(done)
+        done.refused = refused.iter().map(|entry| entry.text.clone()).collect();
+        Ok((done, refused))
     }
 
     pub(super) fn check_namespace(&self, namespace: &str) -> Result<(), ImportError> {

@@ -8,7 +8,7 @@ use rollcall_domain::import::Item;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry, Fault, Unknown};
 use rollcall_platform::work_limit::WorkPermit;
 
-use crate::configs::import::{Import, ImportError, ImportSummary};
+use crate::configs::import::{Import, ImportError, ImportSummary, RefusedEntry};
 use crate::scans::Scans;
 
 /// An upload may have one file for this many bytes that it may unpack to. A file costs about so much beside its content.
@@ -16,6 +16,17 @@ const BYTES_PER_FILE: usize = 1_000;
 
 /// Largest number of entries that the text of an error names.
 const NAMED: usize = 20;
+
+/// Why the import of a zip file fails as a whole.
+#[derive(Debug, thiserror::Error)]
+pub enum ZipImportError {
+    /// As [`ImportError::AllRefused`], where each named configuration needs a review or a rollout.
+    #[error("{}", .0.join("; "))]
+    AllForbidden(Vec<String>),
+    /// Any other cause.
+    #[error(transparent)]
+    Other(#[from] ImportError),
+}
 
 impl Import<'_> {
     /// Publishes the configurations in a zip file in the namespace `to`. An entry that breaks a rule keeps no other one out.
@@ -28,22 +39,40 @@ impl Import<'_> {
         to: &str,
         scans: &Scans,
     ) -> Result<ImportSummary, ImportError> {
+        let done = self.zip_file_with_cause(file, to, scans).await;
+        done.map_err(|error| match error {
+            ZipImportError::AllForbidden(named) => ImportError::AllRefused(named),
+            ZipImportError::Other(error) => error,
+        })
+    }
+
+    /// As [`Self::zip_file`], but its error tells forbidden entries from invalid ones.
+    ///
+    /// # Errors
+    /// [`ZipImportError`].
+    pub async fn zip_file_with_cause(
+        &self,
+        file: Option<Bytes>,
+        to: &str,
+        scans: &Scans,
+    ) -> Result<ImportSummary, ZipImportError> {
         let (items, unknown, _alone) = self.read_zip(file, to, scans).await?;
-        let mut done = self.write_all(items).await?;
+        let (mut done, refused) = self.write_all(items).await?;
         let unreadable = unknown
             .iter()
-            .filter(|entry| matches!(entry, Unknown::Unreadable(_)));
-        let broken = done
-            .refused
-            .iter()
-            .cloned()
-            .chain(unreadable.map(Unknown::to_string));
-        let named: Vec<_> = broken.take(NAMED).collect();
+            .filter(|entry| matches!(entry, Unknown::Unreadable(_)))
+            .map(|entry| RefusedEntry {
+                text: entry.to_string(),
+                is_forbidden: false,
+            });
+        let named: Vec<_> = refused.into_iter().chain(unreadable).take(NAMED).collect();
         if done.n_written + done.skipped.len() + done.failed.len() == 0 && !named.is_empty() {
-            if done.n_leading_forbidden >= named.len() {
-                return Err(ImportError::AllForbidden(named));
+            let is_forbidden = named.iter().all(|entry| entry.is_forbidden);
+            let texts = named.into_iter().map(|entry| entry.text).collect();
+            if is_forbidden {
+                return Err(ZipImportError::AllForbidden(texts));
             }
-            return Err(ImportError::AllRefused(named));
+            return Err(ImportError::AllRefused(texts).into());
         }
         done.refused.extend(unknown.iter().map(Unknown::to_string));
         Ok(done)

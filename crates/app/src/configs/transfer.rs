@@ -203,7 +203,6 @@ impl From<ImportError> for RequestError {
             ImportError::Empty
             | ImportError::Archive(_)
             | ImportError::AllRefused(_)
-            | ImportError::AllForbidden(_)
             | ImportError::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
         }
     }

@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use rollcall_app::configs::import::{Import, ImportError};
+use rollcall_app::configs::import_zip::ZipImportError;
 use rollcall_core::{Limit, limits};
 use rollcall_domain::import::protocol::{Batch, Imported};
 
@@ -68,13 +69,21 @@ impl From<ImportError> for HttpFailure {
             ImportError::Configuration(refusal) => refusal.into(),
             ImportError::Node(error) => error.into(),
             ImportError::NoId(id) => Self::no_number(&id),
-            ImportError::AllForbidden(_) => {
-                Self::text(StatusCode::FORBIDDEN, error.to_string()).with(Code::DENIED)
-            }
             ImportError::NoNamespace
             | ImportError::Empty
             | ImportError::Archive(_)
             | ImportError::AllRefused(_) => Self::invalid(error.to_string()),
+        }
+    }
+}
+
+impl From<ZipImportError> for HttpFailure {
+    fn from(error: ZipImportError) -> Self {
+        match error {
+            ZipImportError::AllForbidden(_) => {
+                Self::text(StatusCode::FORBIDDEN, error.to_string()).with(Code::DENIED)
+            }
+            ZipImportError::Other(error) => error.into(),
         }
     }
 }
@@ -87,7 +96,7 @@ mod tests {
     fn the_cause_decides_the_status_of_a_refused_zip_file() {
         let entries = vec!["a: the rule of names: it cannot be read".to_owned()];
         let refused = HttpFailure::from(ImportError::AllRefused(entries.clone()));
-        let forbidden = HttpFailure::from(ImportError::AllForbidden(entries));
+        let forbidden = HttpFailure::from(ZipImportError::AllForbidden(entries));
         assert_eq!(refused.status, StatusCode::BAD_REQUEST);
         assert_eq!(forbidden.status, StatusCode::FORBIDDEN);
     }

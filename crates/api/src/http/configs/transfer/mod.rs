@@ -8,6 +8,7 @@ use http::{HeaderValue, Response};
 use rollcall_app::audit::Changed;
 use rollcall_app::configs::clone::CloneItem;
 use rollcall_app::configs::import::{Import, ImportError, ImportSummary};
+use rollcall_app::configs::import_zip::ZipImportError;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::import::archive::Fault;
@@ -136,8 +137,13 @@ pub(crate) async fn import(app: &HttpApp, params: &Params) -> Result<Reply, Http
         _ => namespace(params),
     };
     let done = import
-        .zip_file(params.file("file").cloned(), to, app.application().scans())
+        .zip_file_with_cause(params.file("file").cloned(), to, app.application().scans())
         .await;
+    let done = match done {
+        Ok(done) => Ok(done),
+        Err(ZipImportError::Other(error)) => Err(error),
+        Err(error) => return Err(error.into()),
+    };
     reply(api, done, "import success")
 }
 
