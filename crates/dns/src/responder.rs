@@ -258,7 +258,7 @@ impl Responder {
                         TargetKind::Srv => usize::MAX,
                         TargetKind::A | TargetKind::Aaaa => self.max_addresses,
                     };
-                    let is_whole = self.add_targets((&view, cluster, *kind), most, sample, response);
+                    let is_whole = self.add_targets(&view, cluster, *kind, most, sample, response);
                     // Over TCP there is no way to more, so the client gets a part.
                     if !is_whole && transport == Transport::Udp {
                         response.set_truncated();
@@ -356,34 +356,38 @@ impl Responder {
     /// has the same ones for each query, because proxies take a target that is missing for one that is gone.
     fn add_targets(
         &self,
-        list: (&ServiceView, Option<&[u8]>, TargetKind),
+        view: &ServiceView,
+        cluster: Option<&[u8]>,
+        kind: TargetKind,
         most: usize,
         sample: &mut Sample,
         response: &mut Response<'_>,
     ) -> bool {
         let (rng, addresses) = (&mut sample.rng, &mut sample.addresses);
         addresses.clear();
-        let is_whole = self.targets.with(list, &mut sample.targets, |targets| {
-            let cut = response.cut(list.2, targets.hosts().take(most));
-            for _ in 0..most {
-                let Some((target, weight)) = targets.draw(cut.unwrap_or(usize::MAX), rng) else {
-                    break;
-                };
-                let is_added = match (list.2, target.host.address()) {
-                    (TargetKind::A | TargetKind::Aaaa, Some(address)) => response.add_address(address),
-                    (TargetKind::Cname, _) => response.add_cname(&target.host),
-                    (_, address) => {
-                        let offset = response.add_srv(weight, target.port, &target.host);
-                        addresses.extend(address.zip(offset));
-                        offset.is_some()
+        let is_whole = self
+            .targets
+            .with(view, cluster, kind, &mut sample.targets, |targets| {
+                let cut = response.cut(kind, targets.hosts().take(most));
+                for _ in 0..most {
+                    let Some((target, weight)) = targets.draw(cut.unwrap_or(usize::MAX), rng) else {
+                        break;
+                    };
+                    let is_added = match (kind, target.host.address()) {
+                        (TargetKind::A | TargetKind::Aaaa, Some(address)) => response.add_address(address),
+                        (TargetKind::Cname, _) => response.add_cname(&target.host),
+                        (_, address) => {
+                            let offset = response.add_srv(weight, target.port, &target.host);
+                            addresses.extend(address.zip(offset));
+                            offset.is_some()
+                        }
+                    };
+                    if !is_added {
+                        return false;
                     }
-                };
-                if !is_added {
-                    return false;
                 }
-            }
-            cut.is_none()
-        });
+                cut.is_none()
+            });
         addresses.sort_unstable();
         addresses.dedup_by_key(|(address, _)| *address);
         for (address, offset) in addresses {

@@ -156,7 +156,9 @@ impl TargetCache {
     /// Calls `read` with the targets of a list, of which none is drawn. Those of a small list are made in `scratch`.
     pub(crate) fn with<R>(
         &self,
-        (view, cluster, kind): (&ServiceView, Option<&[u8]>, TargetKind),
+        view: &ServiceView,
+        cluster: Option<&[u8]>,
+        kind: TargetKind,
         scratch: &mut Targets,
         read: impl FnOnce(&mut Targets) -> R,
     ) -> R {

@@ -84,7 +84,7 @@ impl Users {
             && directory.user(name).is_none()
             && !has_form_of_machine_token(password)
         {
-            return self.by_ldap(ldap, (name, password), from, audit).await;
+            return self.by_ldap(ldap, name, password, from, audit).await;
         }
         let user = directory
             .user(name)

@@ -94,7 +94,8 @@ impl Users {
     pub(super) async fn by_ldap(
         &self,
         ldap: &Arc<LdapPasswords>,
-        typed: (&str, &str),
+        typed: &str,
+        password: &str,
         from: IpAddr,
         audit: &Audit,
     ) -> Result<Identity, Denial> {
@@ -108,7 +109,7 @@ impl Users {
             let name = before.name_for(Provider::Ldap, profile);
             name.is_ok_and(|name| before.accounts.locked.contains(&name))
         };
-        let accepted = ldap.check(typed, from, groups, is_locked).await?;
+        let accepted = ldap.check(typed, password, from, groups, is_locked).await?;
         let is_stored = || accepted.is_stored.load(Ordering::Relaxed);
         // Most logins end here, whatever number of groups the user has.
         let directory = self.directory();

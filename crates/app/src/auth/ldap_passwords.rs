@@ -109,7 +109,8 @@ impl LdapPasswords {
     /// Checks a password. That of a user for whom `is_locked` holds counts as wrong.
     pub(super) async fn check(
         self: &Arc<Self>,
-        (typed, password): (&str, &str),
+        typed: &str,
+        password: &str,
         from: IpAddr,
         groups: GroupNeed,
         is_locked: impl Fn(&Profile) -> bool + Send + 'static,

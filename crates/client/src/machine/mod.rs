@@ -185,7 +185,7 @@ impl Machine {
                 Phase::Running,
             ) => {
                 self.registrations
-                    .register(cx, (call, is_patient), (id, service), instances);
+                    .register(cx, call, is_patient, id, service, instances);
             }
             (Command::Register { call, .. }, _) => cx.done(call, Err(Error::Closed)),
             (Command::Deregister(call, id), _) => self.registrations.deregister(cx, call, id),

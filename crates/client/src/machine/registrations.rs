@@ -43,8 +43,10 @@ impl Registrations {
     pub(crate) fn register(
         &mut self,
         cx: &mut Context,
-        (call, is_patient): (CallId, bool),
-        (id, service): (RegistrationId, ServiceName),
+        call: CallId,
+        is_patient: bool,
+        id: RegistrationId,
+        service: ServiceName,
         instances: Vec<Instance>,
     ) {
         let new = Registration {

@@ -61,12 +61,12 @@ impl OidcClient {
         Box::pin(async move {
             let code = check_length(code)?;
             let response = self.poll_at(&*self.discovery.current().await?, code).await?;
-            let client = (&self.settings.device_client.id, None);
+            let client = &self.settings.device_client.id;
             match response["error"].as_str() {
                 Some(PENDING) => Ok(DevicePoll::Pending),
                 Some(SLOW_DOWN) => Ok(DevicePoll::SlowDown),
                 _ => self
-                    .holder(&response, client, needs, now)
+                    .holder(&response, client, None, needs, now)
                     .await
                     .map(DevicePoll::Confirmed),
             }

@@ -152,7 +152,7 @@ impl OidcClient {
             let (code, metadata) = (check_length(&callback.code)?, self.discovery.current().await?);
             let response = self.exchange(&metadata, code, secret, redirect_url).await?;
             let nonce = derived("nonce", secret);
-            self.holder(&response, (&self.settings.client.id, Some(&nonce)), needs, now)
+            self.holder(&response, &self.settings.client.id, Some(&nonce), needs, now)
                 .await
         })
     }
@@ -267,7 +267,8 @@ impl OidcClient {
     async fn holder(
         &self,
         response: &Value,
-        (client, nonce): (&String, Option<&str>),
+        client: &String,
+        nonce: Option<&str>,
         needs: ProfileNeeds,
         now: u64,
     ) -> Result<Profile, ProviderError> {

@@ -44,9 +44,11 @@ impl Configurations {
             return;
         };
         if !self.drives_clients_away(now) {
-            let client = (&poll.client.ip, Channel::Http);
             let has = |key: &ConfigurationKey| poll.heard.get(key)?.md5;
-            self.state.lock().traces.add(TraceKind::Ended, client, &has, now);
+            self.state
+                .lock()
+                .traces
+                .add(TraceKind::Ended, &poll.client.ip, Channel::Http, &has, now);
         }
     }
 
@@ -62,11 +64,12 @@ impl Configurations {
 
     /// Notes that a client, which need not listen, gets a gray release.
     pub fn gray_served(&self, key: &ConfigurationKey, md5: [u8; 16], client: (&SmolStr, Channel), now: Now) {
+        let (ip, channel) = client;
         let has = |traced: &ConfigurationKey| (traced == key).then_some(md5);
         self.state
             .lock()
             .traces
-            .add(TraceKind::Fetched, client, &has, now);
+            .add(TraceKind::Fetched, ip, channel, &has, now);
     }
 
     /// The traces of a rollout after a cursor, the oldest first, and the next cursor. `None` unless the rollout is traced.
@@ -77,8 +80,8 @@ impl Configurations {
 
 fn trace_end(state: &mut State, connection: &Connection, ends: &dyn Fn(&ConfigurationKey) -> bool, now: Now) {
     if let Some(listener) = state.connections.get(&connection.id) {
-        let client = (&connection.info.client_ip, connection.channel());
+        let (ip, channel) = (&connection.info.client_ip, connection.channel());
         let has = |key: &ConfigurationKey| listener.progress(key).filter(|_| ends(key))?.0;
-        state.traces.add(TraceKind::Ended, client, &has, now);
+        state.traces.add(TraceKind::Ended, ip, channel, &has, now);
     }
 }

@@ -90,7 +90,8 @@ impl Traces {
     pub(super) fn add(
         &mut self,
         kind: TraceKind,
-        (ip, channel): (&SmolStr, Channel),
+        ip: &SmolStr,
+        channel: Channel,
         has: &dyn Fn(&ConfigurationKey) -> Md5,
         now: Now,
     ) {

@@ -55,7 +55,9 @@ fn page<T: Serialize>(params: &Params, items: impl Iterator<Item = T>) -> Result
     Ok(Reply::data(params.api(), |out| {
         write_page(
             out,
-            (items.len(), page.no(), page.size()),
+            items.len(),
+            page.no(),
+            page.size(),
             page.of(&items),
             |out, item| json::value(out, item),
         );

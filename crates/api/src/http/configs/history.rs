@@ -64,14 +64,9 @@ async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let numbers_here = paging::slice(&numbers, no, size).to_vec();
     let entries = configurations.entries(numbers_here).await?;
     Ok(Reply::data(api, |out| {
-        write_page(
-            out,
-            (numbers.len(), no, size),
-            &entries,
-            |out, (number, entry)| {
-                write(out, api, *number, entry, None);
-            },
-        );
+        write_page(out, numbers.len(), no, size, &entries, |out, (number, entry)| {
+            write(out, api, *number, entry, None);
+        });
     }))
 }
 

@@ -82,7 +82,8 @@ impl Wanted {
     fn read(
         app: &HttpApp,
         params: &Params,
-        (kinds, text): (&str, Option<&str>),
+        kinds: &str,
+        text: Option<&str>,
         is_blur: bool,
     ) -> Result<Self, HttpFailure> {
         let names = names(params.api());
@@ -174,11 +175,11 @@ pub async fn v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     for name in ["dataId", "group"] {
         required(params, name)?;
     }
-    let page = page(params, PAGE)?;
+    let (no, size) = page(params, PAGE)?;
     let is_blur = params.get("search") == Some("blur");
-    let wanted = Wanted::read(app, params, ("types", None), is_blur)?;
+    let wanted = Wanted::read(app, params, "types", None, is_blur)?;
     let found = wanted.find(app, namespace(params)).await?;
-    reply_with_texts(app, &found, page).await
+    reply_with_texts(app, &found, no, size).await
 }
 
 /// GET of v2 with a text to look for: a page of configurations with their texts.
@@ -191,12 +192,12 @@ async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             return Err(HttpFailure::missing(params.missing_text(), name, "String"));
         }
     }
-    let page = page(params, PAGE)?;
+    let (no, size) = page(params, PAGE)?;
     let is_blur = params.get("search") != Some("accurate");
-    let wanted = Wanted::read(app, params, ("types", Some("config_detail")), is_blur)?;
+    let wanted = Wanted::read(app, params, "types", Some("config_detail"), is_blur)?;
     // This path has the name of v1 for the namespace.
     let found = wanted.find(app, params.get("tenant").unwrap_or_default()).await?;
-    reply_with_texts(app, &found, page).await
+    reply_with_texts(app, &found, no, size).await
 }
 
 /// GET of v3: a page of configurations without their texts.
@@ -206,12 +207,14 @@ async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 async fn v3(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = paging::Page::read(params)?;
     let is_blur = params.get("search") != Some("accurate");
-    let wanted = Wanted::read(app, params, ("type", Some("configDetail")), is_blur)?;
+    let wanted = Wanted::read(app, params, "type", Some("configDetail"), is_blur)?;
     let found = wanted.find(app, namespace(params)).await?;
     Ok(Reply::data(Api::V3, |out| {
         write_page(
             out,
-            (found.len(), page.no(), page.size()),
+            found.len(),
+            page.no(),
+            page.size(),
             page.of(&found),
             |out, (key, release)| {
                 let shown = Shown {
@@ -261,7 +264,8 @@ pub(super) fn page(params: &Params, default_size: usize) -> Result<(usize, usize
 async fn reply_with_texts(
     app: &HttpApp,
     found: &Matches,
-    (no, size): (usize, usize),
+    no: usize,
+    size: usize,
 ) -> Result<Reply, HttpFailure> {
     let page = paging::slice(found, no, size);
     let n_bytes: u64 = page.iter().map(|(_, release)| release.size).sum();
@@ -275,7 +279,9 @@ async fn reply_with_texts(
     let mut out = Document::default();
     write_page(
         &mut out,
-        (found.len(), no, size),
+        found.len(),
+        no,
+        size,
         &shown,
         |out, (key, release, text)| {
             let shown = Shown {
@@ -294,7 +300,9 @@ async fn reply_with_texts(
 /// Writes a page of a list: the number of all items, the number of the page, the number of pages, and the items.
 pub(in crate::http) fn write_page<T>(
     out: &mut Document,
-    (n_all, no, size): (usize, usize, usize),
+    n_all: usize,
+    no: usize,
+    size: usize,
     items: &[T],
     write: impl Fn(&mut Document, &T),
 ) {
