@@ -81,7 +81,7 @@ impl DiskSnapshotFiles {
             .as_deref()
             .filter(|changed| changed.len() <= MAX_REPLACED);
         let written = match former.zip(changed) {
-            Some((written, changed)) => self.add(written, (begun.time, changed), of(changed))?,
+            Some((written, changed)) => self.add(written, begun.time, changed, of(changed))?,
             None => {
                 let snapshot_size = write_file(&self.snapshot, begun.time, all)?;
                 // The old changes do not belong to the new snapshot. If they cannot be removed, readers ignore them.
@@ -101,7 +101,8 @@ impl DiskSnapshotFiles {
     fn add(
         &self,
         mut written: Written,
-        replaced: (DiskSnapshotTime, &[ServiceKey]),
+        time: DiskSnapshotTime,
+        replaced: &[ServiceKey],
         parts: impl Iterator<Item = DiskSnapshotPart>,
     ) -> Result<Written, DiskSnapshotError> {
         let path = self.changes();
@@ -115,7 +116,7 @@ impl DiskSnapshotFiles {
             out.write_all(&head(Unit::Service.magic(), written.time))?;
             written.changes_size = HEAD as u64;
         }
-        written.changes_size += write_block(&mut out, replaced, parts)?;
+        written.changes_size += write_block(&mut out, time, replaced, parts)?;
         out.into_inner()
             .map_err(io::IntoInnerError::into_error)?
             .sync_data()?;

@@ -121,7 +121,8 @@ pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, DiskSnaps
 /// Writes a block that replaces these services, and returns its size.
 pub(super) fn write_block(
     out: &mut impl Write,
-    (time, services): (DiskSnapshotTime, &[ServiceKey]),
+    time: DiskSnapshotTime,
+    services: &[ServiceKey],
     parts: impl Iterator<Item = DiskSnapshotPart>,
 ) -> Result<u64, DiskSnapshotError> {
     let hashes = services
