@@ -26,6 +26,8 @@ use crate::reserve_switch::ReserveSwitch;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 /// Further time between them while nothing arrives, and nothing is wrong.
 const IDLE_INTERVAL: Duration = Duration::from_secs(1);
+/// The start of the wait when no empty task is waiting.
+const NONE: u64 = 0;
 
 /// Measures the current runtime until `stop`.
 pub fn watch(exec: Executor, stop: CancellationToken) {
@@ -37,8 +39,6 @@ pub fn watch(exec: Executor, stop: CancellationToken) {
 }
 
 fn measure(exec: &Executor, runtime: &Handle, mut switch: ReserveSwitch, stop: &CancellationToken) {
-    /// Value when no empty task is waiting.
-    const NONE: u64 = 0;
     let sent = Arc::new(AtomicU64::new(NONE));
     let mut fullness = Fullness::default();
     for is_even in [true, false]
@@ -58,19 +58,12 @@ fn measure(exec: &Executor, runtime: &Handle, mut switch: ReserveSwitch, stop: &
         match sent.load(Ordering::Acquire) {
             NONE => {
                 sent.store(now.fine.0, Ordering::Release);
-                let (exec, sent) = (exec.clone(), sent.clone());
-                runtime.spawn(async move {
-                    queue_up().await;
-                    let now = exec.now();
-                    let wait = Micros(now.fine.0 - sent.load(Ordering::Acquire));
-                    exec.node().overload.note_wait(wait, now);
-                    sent.store(NONE, Ordering::Release);
-                });
+                runtime.spawn(sample(exec.clone(), sent.clone()));
             }
             at => exec
                 .node()
                 .overload
-                .note_unfinished_wait(Micros(now.fine.0 - at), now),
+                .note_unfinished_wait(Micros(now.fine.0.saturating_sub(at)), now),
         }
         switch.check(exec.node().overload.wait(), now.mono);
         thread::sleep(SAMPLE_INTERVAL);
@@ -79,6 +72,18 @@ fn measure(exec: &Executor, runtime: &Handle, mut switch: ReserveSwitch, stop: &
             exec.in_flight().traffic().wait(IDLE_INTERVAL);
         }
     }
+}
+
+/// The empty task. It passes the shared queue and then that of a worker, and reports the longer wait. The sum would count the
+/// same work twice, because a full queue of a worker overflows into the shared one.
+async fn sample(exec: Executor, queued_at: Arc<AtomicU64>) {
+    let first_run = exec.now().fine.0;
+    let first_wait = first_run - queued_at.swap(first_run, Ordering::AcqRel);
+    queue_up().await;
+    let now = exec.now();
+    let wait = Micros(first_wait.max(now.fine.0 - first_run));
+    exec.node().overload.note_wait(wait, now);
+    queued_at.store(NONE, Ordering::Release);
 }
 
 /// Waits behind all ready tasks of this worker. A task from another thread passes them, unless there are hundreds.
@@ -148,14 +153,34 @@ mod tests {
         })
     }
 
-    /// A runtime is behind while its only worker is busy, and no longer behind when the worker is free again.
-    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn a_runtime_that_does_not_get_to_its_tasks_is_behind() {
-        let (clock, address) = (Clock::start(), "127.0.0.1:8848");
+    fn executor() -> Executor {
+        let clock = Clock::start();
+        let address = "127.0.0.1:8848";
         let mut config = NodeConfig::new(address, &[address], 1);
         config.busy_after = Millis(100);
         let node = Arc::new(Node::new(config, 1, clock.now()));
-        let (exec, stop) = (Executor::new(node, clock, None), CancellationToken::new());
+        Executor::new(node, clock, None)
+    }
+
+    #[tokio::test]
+    async fn of_two_waits_only_the_longer_one_counts() {
+        let exec = executor();
+        let work = || async { thread::sleep(Duration::from_millis(50)) };
+        let began = exec.now().fine.0;
+        tokio::spawn(work());
+        let sampling = tokio::spawn(sample(exec.clone(), Arc::new(AtomicU64::new(began))));
+        tokio::spawn(work());
+        sampling.await.unwrap();
+        let both = (exec.now().fine.0 - began) / 1_000;
+        let wait = exec.node().overload.wait().0;
+        assert!((50..=both - 50).contains(&wait), "{wait} of {both} ms");
+    }
+
+    /// A runtime is behind while its only worker is busy, and no longer behind when the worker is free again.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_runtime_that_does_not_get_to_its_tasks_is_behind() {
+        let exec = executor();
+        let stop = CancellationToken::new();
         assert_eq!(admit(&exec), Ok(()));
         watch(exec.clone(), stop.clone());
         let busy = tokio::spawn({

@@ -42,6 +42,8 @@ fn run(config: Config, log: Log) -> anyhow::Result<()> {
     }
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(config.worker_threads)
+        // Tasks overflow into the shared queue. By default they would wait there for seconds, while newer ones pass them.
+        .global_queue_interval(2)
         .thread_name("rollcall")
         .enable_all()
         .build()?;
