@@ -11,7 +11,8 @@ use rollcall_core::sync::Mutex;
 use crate::action::Action;
 use crate::clients::connection::Connection;
 use crate::clients::connections::Connections;
-use crate::config::NodeConfig;
+use crate::context::NodeContext;
+use crate::overload::Overload;
 use crate::request::ConnectionId;
 use crate::turn::Turn;
 
@@ -27,6 +28,7 @@ const LOOKS_AT_A_TIME: usize = 128;
 /// The time of the next check of each connection.
 pub(super) struct IdleWatch {
     connections: Arc<Connections>,
+    overload: Arc<Overload>,
     looks: Mutex<Wheel<Look>>,
     n_held: AtomicUsize,
     detect_after: Millis,
@@ -44,13 +46,14 @@ struct Look {
 }
 
 impl IdleWatch {
-    pub(super) fn new(config: &NodeConfig, connections: &Arc<Connections>, now: Millis) -> Self {
+    pub(super) fn new(context: &NodeContext, connections: &Arc<Connections>, now: Millis) -> Self {
         IdleWatch {
             connections: connections.clone(),
+            overload: context.overload.clone(),
             looks: Mutex::new(Wheel::new(now)),
             n_held: AtomicUsize::new(0),
-            detect_after: config.detect_after,
-            drop_after: config.drop_after,
+            detect_after: context.config.detect_after,
+            drop_after: context.config.drop_after,
         }
     }
 
@@ -100,7 +103,7 @@ impl IdleWatch {
         let (id, now) = (connection.id, turn.now.mono);
         let idle = connection.idle(now);
         let was_asked = asked.is_some_and(|at| now.since(at) <= STALL_THRESHOLD);
-        let is_over = was_asked && idle >= self.drop_after;
+        let is_over = was_asked && idle >= self.idle_limit();
         let may_be_held = connection.is_regular() && idle < self.drop_after + self.drop_after;
         let is_held = is_over && is_suspect && may_be_held;
         if idle < self.detect_after {
@@ -119,12 +122,21 @@ impl IdleWatch {
             // The first hold may be over at once.
             true if idle < self.drop_after + HELD_CHECK_DELAY => HELD_CHECK_DELAY,
             true => PROBE_INTERVAL,
-            false if was_asked => self.drop_after.since(idle),
+            false if was_asked => self.idle_limit().since(idle),
             // However late the first question is, the client gets time to answer.
             false => self.drop_after.since(self.detect_after).max(Millis(1)),
         };
         self.look_again(now + left.min(PROBE_INTERVAL), id, Some(now), is_held);
         true
+    }
+
+    /// A question and its answer pass the queue of tasks four times, so a congested node allows twice the time.
+    fn idle_limit(&self) -> Millis {
+        if self.overload.is_congested() {
+            self.drop_after + self.drop_after
+        } else {
+            self.drop_after
+        }
     }
 
     fn look_again(&self, at: Millis, id: ConnectionId, asked: Option<Millis>, is_held: bool) {

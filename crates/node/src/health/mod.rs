@@ -44,7 +44,7 @@ impl Health {
         Health {
             context: context.clone(),
             switches: switches.clone(),
-            idle: IdleWatch::new(&context.config, connections, now.mono),
+            idle: IdleWatch::new(context, connections, now.mono),
             hidden: HiddenInstances::new(context),
             beats_brake: Brake::new(Silenced::Beats),
             idle_brake: Brake::new(Silenced::Connections),

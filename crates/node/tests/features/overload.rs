@@ -67,3 +67,14 @@ fn only_lasting_waits_are_reported_also_if_nobody_is_refused() {
     assert!(is_reported_after(0, 2));
     assert!(!is_reported_after(0, 4));
 }
+
+#[test]
+fn a_congested_node_gives_an_idle_client_twice_the_time_to_answer() {
+    let mut alone = Alone::new();
+    let connection = alone.connect_sdk();
+    alone.publish(connection, &ServiceKey::new("", "", "orders"), &[1]);
+    run_with_wait(&mut alone, 1_500, 27);
+    assert!(alone.node.clients.touch(connection, clock(alone.now)).is_ok());
+    run_with_wait(&mut alone, 1_500, 31);
+    assert!(alone.node.clients.touch(connection, clock(alone.now)).is_err());
+}
