@@ -74,7 +74,7 @@ impl ReserveSwitch {
             self.hangs_at = self.last_check + PROGRESS_TIMEOUT;
         }
         self.last_check = now;
-        if wait > BUSY_THRESHOLD {
+        if wait > BUSY_THRESHOLD && self.tasks.has_reserve() {
             self.busy_until = now + RETURN_DELAY;
             self.ping.get_or_insert_with(|| self.workers.spawn(async {}));
         }

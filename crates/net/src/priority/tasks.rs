@@ -139,6 +139,11 @@ impl PriorityTasks {
         self.0.as_ref().map(|runtimes| runtimes.reserve.enter())
     }
 
+    /// False if the tasks can never move.
+    pub fn has_reserve(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// Where the tasks run now.
     pub fn placement(&self) -> Placement {
         match self.while_on_reserve() {
