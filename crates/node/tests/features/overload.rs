@@ -71,7 +71,7 @@ fn only_lasting_waits_are_reported_also_if_nobody_is_refused() {
 #[test]
 fn a_congested_node_gives_an_idle_client_twice_the_time_to_answer() {
     let mut alone = Alone::new();
-    let connection = alone.connect_sdk();
+    let connection = alone.connect();
     alone.publish(connection, &ServiceKey::new("", "", "orders"), &[1]);
     run_with_wait(&mut alone, 1_500, 27);
     assert!(alone.node.clients.touch(connection, clock(alone.now)).is_ok());
