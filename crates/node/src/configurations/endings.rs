@@ -80,7 +80,8 @@ impl Configurations {
 
 fn trace_end(state: &mut State, connection: &Connection, ends: &dyn Fn(&ConfigurationKey) -> bool, now: Now) {
     if let Some(listener) = state.connections.get(&connection.id) {
-        let (ip, channel) = (&connection.info.client_ip, connection.channel());
+        let ip = &connection.info.client_ip;
+        let channel = connection.channel();
         let has = |key: &ConfigurationKey| listener.progress(key).filter(|_| ends(key))?.0;
         state.traces.add(TraceKind::Ended, ip, channel, &has, now);
     }

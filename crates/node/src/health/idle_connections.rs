@@ -79,12 +79,13 @@ impl IdleWatch {
     /// most [`LOOKS_AT_A_TIME`] connections. With `is_suspect`, clients that used to send messages get twice the time.
     pub(super) fn look(&self, is_suspect: bool, turn: &mut Turn<'_>) -> Vec<ConnectionId> {
         let due = self.looks.lock().advance(turn.now.mono, LOOKS_AT_A_TIME);
+        let idle_limit = self.idle_limit();
         let mut dead = Vec::new();
         for look in due {
             let was_held = usize::from(look.is_held);
             self.n_held.fetch_sub(was_held, Ordering::Relaxed);
             if let Some(connection) = self.connections.get(look.id)
-                && !self.look_at(&connection, look.asked, is_suspect, turn)
+                && !self.look_at(&connection, look.asked, idle_limit, is_suspect, turn)
             {
                 dead.push(look.id);
             }
@@ -97,13 +98,14 @@ impl IdleWatch {
         &self,
         connection: &Connection,
         asked: Option<Millis>,
+        idle_limit: Millis,
         is_suspect: bool,
         turn: &mut Turn<'_>,
     ) -> bool {
         let (id, now) = (connection.id, turn.now.mono);
         let idle = connection.idle(now);
         let was_asked = asked.is_some_and(|at| now.since(at) <= STALL_THRESHOLD);
-        let is_over = was_asked && idle >= self.idle_limit();
+        let is_over = was_asked && idle >= idle_limit;
         let may_be_held = connection.is_regular() && idle < self.drop_after + self.drop_after;
         let is_held = is_over && is_suspect && may_be_held;
         if idle < self.detect_after {
@@ -122,7 +124,7 @@ impl IdleWatch {
             // The first hold may be over at once.
             true if idle < self.drop_after + HELD_CHECK_DELAY => HELD_CHECK_DELAY,
             true => PROBE_INTERVAL,
-            false if was_asked => self.idle_limit().since(idle),
+            false if was_asked => idle_limit.since(idle),
             // However late the first question is, the client gets time to answer.
             false => self.drop_after.since(self.detect_after).max(Millis(1)),
         };
