@@ -131,9 +131,10 @@ async fn wins_pre_vote(node: &RaftNode, membership: &Membership, n_vetoes_left: 
 }
 
 /// True when the lists have dropped this node, or it has just stepped down. It may have the longest log, and would win.
-/// Also true when it is congested: the leader's heartbeats may only be late, unless that has named it as its successor.
+/// Also true when it is congested or the leader keeps being late, unless that has named it as its successor.
 fn should_yield(node: &RaftNode) -> bool {
-    let may_miss_heartbeats = node.peers.is_congested() && !node.is_successor.load(Ordering::Relaxed);
+    let has_delays = node.peers.is_congested() || node.heartbeat_gaps.lock().are_irregular(Instant::now());
+    let may_miss_heartbeats = has_delays && !node.is_successor.load(Ordering::Relaxed);
     may_miss_heartbeats
         || has_just_stepped_down(node)
         || node.voter_lists().successors_of(node.id()).next().is_some()

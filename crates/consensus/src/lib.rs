@@ -14,7 +14,7 @@
 //! | data | [`parts`], [`tables`] | the kinds of data, their commands and their rows. Pure: no I/O, clock or randomness |
 //! | | `command_levels` | keeps a command out of the log until all members can apply it |
 //! | Raft | `raft_node`, `raft_types` | the openraft instance with its types, and the state that all tasks share |
-//! | | `elections`, `leader_reach`, `lost_messages`, `snapshot_handover` | pre-vote, heartbeats, and when a leader steps down |
+//! | | `elections`, `heartbeat_gaps`, `leader_reach`, `lost_messages`, `snapshot_handover` | pre-vote, heartbeats, and when a leader steps down |
 //! | | `replication`, `snapshots_in` | sends entries, votes and snapshots; receives snapshots |
 //! | | `tasks`, `supervision` | starts the background tasks, and stops the store when one ends |
 //! | RPC | `messages`, `appendix`, `as_bytes` | requests and responses, and their encoding |
@@ -53,6 +53,7 @@ mod error;
 mod formats_tests;
 mod former_names;
 mod frames;
+mod heartbeat_gaps;
 mod identity;
 mod identity_problems;
 mod introductions;

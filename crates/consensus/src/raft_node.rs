@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use crate::command_levels::{self, Levels, SavedLevels};
 use crate::configured_members::ConfiguredMembers;
 use crate::error::StoreError;
+use crate::heartbeat_gaps::HeartbeatGaps;
 use crate::identity::Identity;
 use crate::local_faults::LocalFaults;
 use crate::log::RaftLog;
@@ -85,6 +86,7 @@ pub(crate) struct RaftNode {
     pub(crate) has_joined: tokio::sync::Mutex<bool>,
     /// When the leader was last heard. At the leader: when a majority has last followed it.
     heard: Mutex<Instant>,
+    pub(crate) heartbeat_gaps: Mutex<HeartbeatGaps>,
     /// True when this node has once asked all members who they are.
     pub(crate) has_asked: AtomicBool,
     /// Number of reasons why this node must not lead now.
@@ -166,6 +168,7 @@ impl RaftNode {
             faults: replication.faults,
             has_joined: tokio::sync::Mutex::new(false),
             heard: Mutex::new(Instant::now()),
+            heartbeat_gaps: Mutex::default(),
             has_asked: AtomicBool::new(false),
             leaving: replication.leaving,
             is_draining: AtomicBool::new(false),
@@ -375,6 +378,12 @@ impl RaftNode {
     pub(crate) fn hear_leader(&self) {
         *self.heard.lock() = Instant::now();
         self.is_successor.store(false, Ordering::Relaxed);
+    }
+
+    /// Notes a heartbeat or entries of the leader of `term`.
+    pub(crate) fn hear_heartbeat(&self, term: u64) {
+        self.hear_leader();
+        self.heartbeat_gaps.lock().note(term, Instant::now());
     }
 
     /// Time since the last sign of life of the leader.

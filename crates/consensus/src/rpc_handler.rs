@@ -86,7 +86,7 @@ async fn handle_in_group(node: &RaftNode, writes: &Writes, request: RpcRequest) 
         RpcRequest::Append(request) => {
             let is_current = request.vote >= node.raft.metrics().borrow().vote;
             if is_current {
-                node.hear_leader();
+                node.hear_heartbeat(request.vote.leader_id().term);
             }
             match node.raft.append_entries(request).await {
                 Ok(response) => RpcResponse::Append(response),

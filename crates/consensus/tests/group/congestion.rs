@@ -39,3 +39,28 @@ async fn an_idle_member_takes_the_lead_before_a_congested_one() {
         assert_eq!(cluster.status(others[idle]).role, Role::Leader);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn idle_members_wait_longer_only_for_a_leader_that_keeps_being_late() {
+    for (n_delays, calm_seconds, stays) in [(1, 0, false), (2, 0, true), (2, 20, false)] {
+        let (cluster, leader, others) = group_of(3, 1).await;
+        let term = cluster.status(leader).term;
+        let silence = async |millis| {
+            cluster.cut(leader, true);
+            sleep(Duration::from_millis(millis)).await;
+            cluster.cut(leader, false);
+            sleep(Duration::from_secs(3)).await;
+        };
+        for _ in 0..n_delays {
+            silence(210).await;
+        }
+        sleep(Duration::from_secs(calm_seconds)).await;
+        assert_eq!(cluster.status(others[0]).term, term);
+        silence(1_800).await;
+        assert_eq!(
+            cluster.status(others[0]).term == term,
+            stays,
+            "{n_delays} delays, {calm_seconds} s ago"
+        );
+    }
+}
