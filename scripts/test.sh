@@ -39,7 +39,7 @@ tier_named() {
   esac
 }
 
-named='' added=''
+named='' added='' part=''
 while [ $# -gt 0 ]; do
   case $1 in
     -h | --help)
@@ -54,7 +54,9 @@ while [ $# -gt 0 ]; do
     */*)
       [[ $named == *' sim' && $1 =~ ^([1-9][0-9]{0,3})/([1-9][0-9]{0,3})$ && ${BASH_REMATCH[1]} -le ${BASH_REMATCH[2]} ]] ||
         die "$1 is no part of the simulations: want \`sim K/N\`, with K from 1 to N"
-      export SIM_PART=$1
+      [ -z "$part" ] || die "one run takes one part of the simulations, not $part and $1"
+      part=$1
+      export SIM_PART=$part
       ;;
     *) named+=" $(tier_named "$1")" ;;
   esac

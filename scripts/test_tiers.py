@@ -9,6 +9,7 @@ import pytest
 
 CARGO = """#!/usr/bin/env bash
 echo "$*" | tee -a calls >&2
+echo "$ROLLCALL_SEEDS" >>seeds
 [[ ! $* =~ $FAILING ]] || { echo "error: as planned"; exit 101; }
 """
 
@@ -19,10 +20,11 @@ def run(tmp_path):
     (scripts / "clients.sh").write_text("#!/bin/sh\n")
     (tmp_path / "cargo").write_text(CARGO)
     (tmp_path / "cargo").chmod(0o755)
+    (tmp_path / "calls").touch()
 
-    def run_script(script, *arguments, failing):
+    def run_script(script, *arguments, failing, seeds=""):
         """Returns the exit code, the last paragraph of the output, and the calls of cargo."""
-        variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "FAILING": failing}
+        variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "FAILING": failing, "ROLLCALL_SEEDS": seeds}
         ended = subprocess.run([scripts / script, *arguments], env=variables, capture_output=True, text=True, check=False)
         return ended.returncode, ended.stdout.rpartition("\n\n")[2], (tmp_path / "calls").read_text().splitlines()
 
@@ -40,6 +42,16 @@ def test_a_tier_goes_on_and_names_each_failed_step(run):
     assert "rollcall-node --test simulation" in calls[-1]
     first, second = (line for line in summary.splitlines() if "failed step" in line)
     assert "detection" in first and "mutate" in second
+
+
+def test_two_parts_of_the_simulations_are_refused(run):
+    code, _, calls = run("test.sh", "sim", "1/4", "sim", "2/4", failing="nothing")
+    assert code == 1 and not calls
+
+
+def test_a_given_number_of_seeds_holds_in_every_tier(run, tmp_path):
+    run("test.sh", "default", "full", "sim", failing="nothing", seeds="7")
+    assert set((tmp_path / "seeds").read_text().split()) == {"7"}
 
 
 def test_a_failed_set_up_ends_only_its_tier(run):

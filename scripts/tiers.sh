@@ -83,7 +83,7 @@ tier_compile() { compile_tests python; }
 # One seed of each simulation, and none of the long cases. Outside cluster-tests these are in modules named `slow`: a feature
 # of a low crate would compile all crates above it again for the next tier.
 tier_default() {
-  export ROLLCALL_SEEDS=1 STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
+  export ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-1} STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
   workspace_tests python --skip slow::
 }
 
@@ -115,7 +115,7 @@ tier_lint() {
 tier_full() {
   with_program
   cargo_test --features cluster-tests/full --test cluster --test native --test hostile
-  ROLLCALL_SEEDS=4 cargo_test --test ring
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-4} cargo_test --test ring
 }
 
 tier_interop() {
@@ -171,7 +171,7 @@ tier_upgrade() {
   export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
   ignored_tests --test native -- ageing::old_tombstones
   # Members of this version and of a test-only next one replace each other, forwards and back.
-  ROLLCALL_SEEDS=60 step cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-60} step cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
 
 tier_migration() {
@@ -216,12 +216,12 @@ tier_sim() {
   deal node features --ignored million
   deal node features --ignored --skip million
   ROLLCALL_SIM_THOROUGH=1 deal distro detection
-  ROLLCALL_SEEDS=60 deal distro replication
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-60} deal distro replication
   deal client simulation --ignored
   deal consensus group --ignored
-  ROLLCALL_SEEDS=2000 deal mirror simulation random_runs::
-  ROLLCALL_SEEDS=20000 deal rollout simulation no_fault
-  ROLLCALL_SEEDS=20000 deal rollout simulation a_good_content
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-2000} deal mirror simulation random_runs::
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-20000} deal rollout simulation no_fault
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-20000} deal rollout simulation a_good_content
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
   simulate node simulation --ignored
 }
