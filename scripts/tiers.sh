@@ -65,7 +65,7 @@ needs_root() {
 compile_tests() { cargo test --workspace --locked --no-default-features --features "cluster-tests/$1" --no-run; }
 
 # workspace_tests FEATURE [FILTER...]: runs what compile_tests builds. The Python client and the replay of recordings wait for
-# minutes, so they run beside the other tests.
+# minutes, so they run beside the other tests. One CPU is too little for the nodes of both.
 workspace_tests() {
   local features=(--no-default-features --features "cluster-tests/$1")
   local waiting=(the_python_sdk_finds_its_way_over_grpc every_recorded_case_is_answered_as_recorded_or_as_listed)
@@ -73,6 +73,7 @@ workspace_tests() {
   compile_tests "$1"
   with_program --no-default-features
   cargo_test "${features[@]}" --test clients --test golden -- --exact "${waiting[@]}" >"$work/waiting.log" 2>&1 &
+  ((cpus > 1)) || wait $!
   cargo_test "${features[@]}" --tests -- "${waiting[@]/#/--skip=}" "${@:2}"
   wait $!
   cat "$work/waiting.log"
