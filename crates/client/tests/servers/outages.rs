@@ -50,14 +50,24 @@ async fn moves_with_all_it_has(transport: Transport, break_node: fn(&Node)) -> R
     sees(&mut watch, &[2]).await.map(drop)
 }
 
+/// One cluster at a time, because the number of tests that run at once allows for no more.
+async fn moves_in_each_transport(break_node: fn(&Node)) -> Result<()> {
+    for transport in TRANSPORTS {
+        Box::pin(moves_with_all_it_has(transport, break_node))
+            .await
+            .with_context(|| format!("over {transport:?}"))?;
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_client_whose_node_dies_moves_with_all_it_has() -> Result<()> {
-    in_both_transports(async |transport| moves_with_all_it_has(transport, Node::kill).await).await
+    moves_in_each_transport(Node::kill).await
 }
 
 #[tokio::test]
 async fn a_client_whose_node_hangs_moves_with_all_it_has() -> Result<()> {
-    in_both_transports(async |transport| moves_with_all_it_has(transport, Node::freeze).await).await
+    moves_in_each_transport(Node::freeze).await
 }
 
 #[tokio::test]
