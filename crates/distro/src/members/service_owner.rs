@@ -179,12 +179,17 @@ impl OwnershipView {
         }
     }
 
-    /// A number for this view. Members that see the same members serving have the same number.
+    /// A number for this view. Members that see the same members serving, and the same ones impaired, have the same number.
     pub fn number(&self) -> u64 {
         let all = 0..self.ids.len();
-        let serving = all.clone().filter_map(|at| self.serving(at));
-        let serving = serving.chain(all.filter_map(|at| self.serving_last(at)));
-        serving.fold(0, |sum: u64, id| sum.rotate_left(7) ^ id.0)
+        let serving = all.clone().filter_map(|at| self.serving(at)).map(|id| id.0);
+        // Their place alone would not set apart the members at the end of the list.
+        let impaired = all
+            .filter_map(|at| self.serving_last(at))
+            .map(|id| id.0.swap_bytes());
+        serving
+            .chain(impaired)
+            .fold(0, |sum: u64, id| sum.rotate_left(7) ^ id)
     }
 
     /// The members that serve, in the order of their rank for `service`. The first is the owner.

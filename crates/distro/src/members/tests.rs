@@ -407,6 +407,15 @@ fn an_impaired_member_comes_last_in_every_rank_and_is_never_out() {
 }
 
 #[test]
+fn a_view_gets_another_number_whichever_member_is_impaired() {
+    for list in [["a:1", "b:1"], ["b:1", "c:1"]] {
+        let healthy = view_of_list(&list, me(true, false), None, 10);
+        let impaired = view_of_list(&list, me(true, true), None, 10);
+        assert_ne!(healthy.number(), impaired.number(), "{list:?}");
+    }
+}
+
+#[test]
 fn one_refused_connection_is_a_death_and_one_answer_a_return() {
     let a = MemberId::of("a:1");
     let mut table = table(&["a:1", "b:1"]);
