@@ -262,6 +262,18 @@ async fn a_write_does_not_wait_for_a_silent_leader_when_another_member_leads_in_
     );
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_restarted_leader_is_not_cut_off_before_the_others_could_answer() {
+    let mut cluster = Cluster::start(3).await;
+    cluster.settled(&[0, 1, 2]).await;
+    let leader = cluster.leader().unwrap();
+    cluster.kill(leader).await;
+    *cluster.net.random.lock() = Some(fastrand::Rng::with_seed(1));
+    cluster.run(leader).await;
+    tokio::time::sleep(Duration::from_millis(1)).await;
+    cluster.store(leader).catch_up().await.unwrap();
+}
+
 /// A power cut may take the newest state and the note of the committed position. The log stays.
 #[tokio::test(start_paused = true)]
 async fn a_leader_catches_up_with_its_own_log_after_a_power_cut() {
