@@ -10,6 +10,7 @@ import pytest
 CARGO = """#!/usr/bin/env bash
 echo "$*" | tee -a calls >&2
 echo "$ROLLCALL_SEEDS" >>seeds
+echo "$RUST_TEST_THREADS" >threads
 [[ ! $* =~ $FAILING ]] || { echo "error: as planned"; exit 101; }
 """
 
@@ -52,6 +53,13 @@ def test_two_parts_of_the_simulations_are_refused(run):
 def test_a_given_number_of_seeds_holds_in_every_tier(run, tmp_path):
     run("test.sh", "default", "full", "sim", failing="nothing", seeds="7")
     assert set((tmp_path / "seeds").read_text().split()) == {"7"}
+
+
+@pytest.mark.parametrize(("cpus", "threads"), [(1, 1), (2, 4)])
+def test_the_number_of_tests_at_once_follows_the_cpus(run, tmp_path, cpus, threads):
+    (tmp_path / "scripts/cpus.sh").write_text(f"#!/bin/sh\necho {cpus}\n")
+    code, _, _ = run("test.sh", "default", "full", failing="nothing")
+    assert code == 0 and int((tmp_path / "threads").read_text()) == threads
 
 
 def test_a_failed_set_up_ends_only_its_tier(run):

@@ -14,11 +14,13 @@ fi
 on_disk=$(mktemp -d)
 trap 'rm -rf "$work" "$on_disk"; report_steps' EXIT
 cpus=$(scripts/cpus.sh)
+# Most tests wait for nodes, so two run for each CPU. But the idle nodes that they share can take half of a single one.
+test_threads=$((cpus > 1 ? 2 * cpus : 1))
 
-# cargo_test ARGUMENT...: a step that runs tests. Most of them wait for nodes, so two run for each core. A part of the workspace
-# would have other features, and compile its dependencies again.
+# cargo_test ARGUMENT...: a step that runs tests. A part of the workspace would have other features, and compile its
+# dependencies again.
 cargo_test() {
-  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * cpus))} step cargo test --workspace --locked --no-fail-fast "$@"
+  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$test_threads} step cargo test --workspace --locked --no-fail-fast "$@"
 }
 
 # all_tests ARGUMENT...: as cargo_test, with the tests of all tiers
