@@ -307,7 +307,7 @@ async fn write(nodes: &[Http], data_id: &str, stop: &AtomicBool) -> Result<u64> 
                 }
             }
         }
-        next += 1;
+        next = next.max(present) + 1;
     }
     Ok(present)
 }
