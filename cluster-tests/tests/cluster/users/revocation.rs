@@ -10,9 +10,13 @@ use crate::users::{READ, WRITE, gets};
 
 /// The first answer of a starting node to a read, other than "try again later".
 async fn first_status(node: &Node, token: &str) -> u16 {
+    first_status_of(READ, node, token).await
+}
+
+async fn first_status_of(call: &str, node: &Node, token: &str) -> u16 {
     let http = node.http().with_token(token);
     eventually("the node serves", 4 * SOON, || async {
-        let status = http.call(READ).await?.status;
+        let status = http.call(call).await?.status;
         ensure!(status != 503);
         Ok(status)
     })
@@ -117,8 +121,10 @@ async fn without_a_majority_a_node_takes_the_rights_from_its_disk_or_a_member_or
     )
     .await;
     kept.start();
+    // Until it has joined the store, the wiped node refuses empty lists of instances, whatever the rights.
+    let names = "GET /nacos/v1/ns/service/list?namespaceId=dev&pageNo=1&pageSize=1";
     for node in [kept, wiped] {
-        assert_eq!(first_status(node, &token).await, 200);
+        assert_eq!(first_status_of(names, node, &token).await, 200);
         let user = node.http().with_token(&node.http().token_of("shop").await?);
         user.call(WRITE).await?.refused(403, "authorization failed")?;
         assert_eq!(user.metric("rollcall_replicated_has_leader").await?, 0.0);
