@@ -2,11 +2,14 @@
 
 import asyncio
 import hashlib
+import time
+from http import HTTPStatus
 
-from v2.nacos import ConfigParam
+from v2.nacos import ConfigParam, NacosException
 
 from driver import (
     GROUP,
+    HANG,
     LARGE_TEXT,
     OTHER_NAMESPACE,
     PUBLIC,
@@ -28,13 +31,25 @@ MANY = 200
 AT_ONCE = 20
 
 
+async def store_takes(write, param):
+    """Returns the answer to a write. Unless speed is judged, waits while the store is too slow for it."""
+    deadline = time.monotonic() + HANG
+    while True:
+        try:
+            return await write(param)
+        except NacosException as error:
+            if error.error_code != HTTPStatus.SERVICE_UNAVAILABLE or time.monotonic() >= deadline:
+                raise
+        await asyncio.sleep(0.05)
+
+
 async def publish(client, data_id, text, **more):
     param = ConfigParam(data_id=data_id, group=GROUP, content=text, **more)
-    check(await client.publish_config(param), "publishing answered no")
+    check(await store_takes(client.publish_config, param), "publishing answered no")
 
 
 async def remove(client, data_id):
-    check(await client.remove_config(ConfigParam(data_id=data_id, group=GROUP)), "removing answered no")
+    check(await store_takes(client.remove_config, ConfigParam(data_id=data_id, group=GROUP)), "removing answered no")
 
 
 async def text_of(client, data_id):

@@ -58,7 +58,13 @@ async fn members_that_hold_the_same_agree_and_a_dead_one_is_named() -> Result<()
     let nodes: Vec<&Node> = cluster.nodes().iter().collect();
     let (code, text) = verify(&nodes, "20").await?;
     ensure!(code == 0 && text.ends_with("all nodes agree\n"), "{code}: {text}");
-    let (found, _) = agreement(cluster.node(2)).await?;
+    let found = eventually("all members answer", Duration::from_secs(60), || async {
+        let (found, _) = agreement(cluster.node(2)).await?;
+        let members = found["nodes"].as_array().context("no nodes")?;
+        ensure!(members.iter().all(|node| node["error"].is_null()), "{found}");
+        Ok(found)
+    })
+    .await;
     ensure!(
         found["agree"] == true && found["verdict"] == "agree" && found["reason"] == "all nodes agree",
         "{found}"
