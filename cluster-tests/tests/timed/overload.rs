@@ -106,14 +106,16 @@ async fn pushes_to_those_who_do_not_read_are_bounded(
         while clients.len() < n {
             let some = (clients.len()..n).take(100);
             let some = try_join_all(some.map(|_| node.client_with(options.clone()))).await?;
-            try_join_all(some.iter().map(|client| client.subscribe(&service, ""))).await?;
+            let subscribing = try_join_all(some.iter().map(|client| client.subscribe(&service, "")));
+            while_they_live(&clients, subscribing).await?;
             clients.extend(some);
         }
         anyhow::Ok(clients)
     };
     let reading = come(n_reading, ClientOptions::default()).await?;
     let silent = come(n_silent, ClientOptions::default().acks(Acks::None)).await?;
-    let shut = come(n_shut, ClientOptions::default().unreading()).await?;
+    let unreading = Box::pin(come(n_shut, ClientOptions::default().unreading()));
+    let shut = while_they_live(&silent, unreading).await?;
     let before = node.reset_peak_memory()?;
 
     let others: Vec<Client> = silent.into_iter().chain(shut).collect();
