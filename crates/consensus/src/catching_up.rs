@@ -10,7 +10,6 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::error::StoreError;
-use crate::introductions::HELLO_TIMEOUT;
 use crate::messages::{RpcRequest, RpcResponse};
 use crate::raft_node::{LeaderError, RaftNode};
 
@@ -60,8 +59,7 @@ async fn catch_up(node: &Arc<RaftNode>, deadline: Instant) -> Result<(), StoreEr
             let taken = timeout_at(deadline, node.state.feed().taken(n_entries)).await;
             return taken.map_err(|_| node.no_leader());
         }
-        let has_asked_members = node.began.elapsed() > HELLO_TIMEOUT;
-        if Instant::now() + RETRY_BACKOFF > deadline || (has_asked_members && node.is_cut_off()) {
+        if Instant::now() + RETRY_BACKOFF > deadline || node.is_cut_off() {
             return Err(node.no_leader());
         }
         sleep(RETRY_BACKOFF).await;

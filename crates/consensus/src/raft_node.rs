@@ -353,7 +353,7 @@ impl RaftNode {
 
     /// True when this node hears no leader and no majority of the members. Then waiting does not help.
     pub(crate) fn is_cut_off(&self) -> bool {
-        self.leader().is_none() && !self.sees_majority()
+        self.has_asked.load(Ordering::Relaxed) && self.leader().is_none() && !self.sees_majority()
     }
 
     /// The error for what needs a leader, with the reason why there is none.
