@@ -20,10 +20,10 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::executor::Executor;
-use crate::reserve_switch::ReserveSwitch;
+use crate::reserve_switch::{CHECK_INTERVAL, ReserveSwitch};
 
 /// Time between two empty tasks.
-const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(CHECK_INTERVAL.0);
 /// Further time between them while nothing arrives, and nothing is wrong.
 const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// The start of the wait when no empty task is waiting.
@@ -32,7 +32,8 @@ const NONE: u64 = 0;
 /// Measures the current runtime until `stop`.
 pub fn watch(exec: Executor, stop: CancellationToken) {
     let runtime = Handle::current();
-    let switch = ReserveSwitch::new(&exec, runtime.clone());
+    let switch = ReserveSwitch::new(exec.priority_tasks(), runtime.clone());
+    switch.add_metrics(&exec);
     thread::spawn(move || {
         SUPERVISOR.blocking_job("load and memory", || measure(&exec, &runtime, switch, &stop))
     });
