@@ -23,6 +23,8 @@ pub mod rollouts;
 mod scalars;
 pub mod secrets;
 mod short_list;
+pub mod site_polls;
+pub mod sites;
 mod sorting;
 pub mod webhooks;
 

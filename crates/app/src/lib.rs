@@ -39,6 +39,8 @@ pub mod scans;
 pub mod secrets;
 pub mod sender;
 mod serving_time;
+pub mod site_polls;
+pub mod sites;
 mod sorted_page;
 pub mod store_digests;
 pub mod store_errors;

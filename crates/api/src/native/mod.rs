@@ -26,6 +26,8 @@ mod rollouts;
 pub mod row;
 mod secrets;
 pub(crate) mod serve;
+mod site_polls;
+mod sites;
 pub(crate) mod table;
 mod webhooks;
 
