@@ -327,6 +327,11 @@ impl Store {
         Some(self.running()?.node.identity.group()?.number)
     }
 
+    /// [`Store::group_number`] in the form by which other clusters know this one.
+    pub fn cluster_id(&self) -> Option<String> {
+        self.group_number().map(|number| format!("{number:016x}"))
+    }
+
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.
     #[inline(never)]
     pub fn newer_users(&self, known: u64) -> BoxFuture<'_, Option<Vec<users::Row>>> {

@@ -1,5 +1,6 @@
 //! Fallback rules, one in each row: where services borrow instances.
 
+use std::fmt;
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
@@ -24,10 +25,19 @@ pub struct Key {
     pub service: Option<SmolStr>,
 }
 
+/// Such as `feature-1/*/seata*`.
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let group = self.group.as_deref().unwrap_or("*");
+        let service = self.service.as_deref().unwrap_or("*");
+        write!(f, "{}/{group}/{service}", self.namespace)
+    }
+}
+
 /// What a rule says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rule {
-    /// The namespace and perhaps the group of each source, in order.
+    /// The namespace and perhaps the group of each source, in order. A namespace of a site has the form `prod@west`.
     pub sources: Vec<(SmolStr, Option<SmolStr>)>,
     /// A service borrows while it has fewer usable instances.
     pub min_instances: u32,

@@ -14,6 +14,7 @@ pub mod notices;
 pub mod proposals;
 pub mod rollouts;
 pub mod secrets;
+pub mod sites;
 pub(crate) mod table_numbers;
 pub mod users;
 pub mod webhooks;
@@ -48,6 +49,8 @@ pub enum Command {
     Secrets(secrets::Command),
     /// Changes a fallback rule.
     Fallbacks(fallbacks::Command),
+    /// Changes a site.
+    Sites(sites::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -73,6 +76,8 @@ pub enum Outcome {
     Secrets(secrets::Outcome),
     /// Of a fallback rule.
     Fallbacks(fallbacks::Outcome),
+    /// Of a site.
+    Sites(sites::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -98,6 +103,8 @@ pub enum Change {
     Secret(Box<secrets::Change>),
     /// A fallback rule.
     Fallback(fallbacks::Change),
+    /// A site.
+    Site(sites::Change),
 }
 
 /// The command of one part, for [`Store::execute`](crate::Store::execute).
@@ -141,6 +148,7 @@ part_commands! {
     baselines => Baselines,
     secrets => Secrets,
     fallbacks => Fallbacks,
+    sites => Sites,
 }
 
 impl From<proposals::ClosedCommand> for Command {
@@ -228,6 +236,7 @@ impl Command {
             Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_)) => {
                 fallbacks::LEVEL
             }
+            Command::Sites(sites::Command::Set(..) | sites::Command::Remove(_)) => sites::LEVEL,
             Command::Secrets(command) => match command {
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)
@@ -275,7 +284,7 @@ impl Command {
                 proposals::Command::Approve(..) => true,
                 proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
             },
-            Command::Baselines(_) | Command::Secrets(_) | Command::Fallbacks(_) => false,
+            Command::Baselines(_) | Command::Secrets(_) | Command::Fallbacks(_) | Command::Sites(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
         }
     }
@@ -298,6 +307,7 @@ impl Command {
             Command::Baselines(command) => Outcome::Baselines(command.apply(tables)),
             Command::Secrets(command) => Outcome::Secrets(command.apply(tables)),
             Command::Fallbacks(command) => Outcome::Fallbacks(command.apply(tables)),
+            Command::Sites(command) => Outcome::Sites(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -322,6 +332,7 @@ impl Change {
             Part::Rollouts => rollouts::Change::read(row).map(Change::Rollout),
             Part::Secrets => secrets::Change::read(row).map(Box::new).map(Change::Secret),
             Part::Fallbacks => fallbacks::Change::read(row).map(Change::Fallback),
+            Part::Sites => sites::Change::read(row).map(Change::Site),
             Part::Notices => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
             Part::Webhooks | Part::Baselines => None,
         }

@@ -34,6 +34,8 @@ pub enum Part {
     Secrets,
     /// Fallback rules.
     Fallbacks,
+    /// Other clusters whose lists are read.
+    Sites,
 }
 
 /// What the readers of [`Changes`](crate::Changes) learn of a table.
@@ -80,6 +82,7 @@ tables! {
     BASELINES = 20, Part::Baselines, FeedMode::Nothing;
     SECRETS = 21, Part::Secrets, FeedMode::All;
     FALLBACKS = 22, Part::Fallbacks, FeedMode::All;
+    SITES = 23, Part::Sites, FeedMode::All;
 }
 
 impl Part {
@@ -109,6 +112,7 @@ impl Part {
             Part::Baselines => "baselines",
             Part::Secrets => "secrets",
             Part::Fallbacks => "fallback rules",
+            Part::Sites => "sites",
         }
     }
 
