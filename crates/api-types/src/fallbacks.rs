@@ -1,4 +1,4 @@
-//! Rules by which services borrow instances from other groups and namespaces.
+//! Rules by which services borrow instances from other groups, namespaces and sites.
 
 use std::fmt;
 
@@ -53,26 +53,89 @@ pub struct FallbackBody {
     pub sources: Vec<FallbackSource>,
     /// A service borrows while it has fewer usable instances: 1 to 100,000, by default 1.
     pub min_instances: Option<u32>,
-    /// Allows a link between a production namespace and one without that mark.
+    /// Allows a link between a production namespace and one without that mark, or to a site whose mark is unknown.
     #[serde(default)]
     pub force: bool,
 }
 
 /// A place from which services are borrowed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[cfg_attr(test, derive(JsonSchema))]
-#[serde(deny_unknown_fields)]
+#[serde(from = "SourceFields", into = "SourceFields")]
 pub struct FallbackSource {
-    /// The id of the namespace.
+    /// The id of the namespace. That of a site has the form `prod@west`, which JSON splits into `namespace` and `site`.
     pub namespace: String,
     /// The group; null for the one that the caller asks for.
     pub group: Option<String>,
 }
 
+impl FallbackSource {
+    /// A source at `site`, or else in this cluster.
+    pub fn new(namespace: String, group: Option<String>, site: Option<&str>) -> Self {
+        let namespace = match site {
+            Some(site) => format!("{namespace}@{site}"),
+            None => namespace,
+        };
+        FallbackSource { namespace, group }
+    }
+
+    /// The name of its site; `None` in this cluster.
+    pub fn site(&self) -> Option<&str> {
+        self.namespace.split_once('@').map(|(_, site)| site)
+    }
+
+    /// The id of the namespace without the site.
+    pub fn unqualified_namespace(&self) -> &str {
+        self.namespace.split('@').next().unwrap_or_default()
+    }
+}
+
+/// `NAMESPACE[/GROUP][@SITE]`.
 impl fmt::Display for FallbackSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.namespace)?;
-        self.group.iter().try_for_each(|group| write!(f, "/{group}"))
+        f.write_str(self.unqualified_namespace())?;
+        self.group.iter().try_for_each(|group| write!(f, "/{group}"))?;
+        self.site().iter().try_for_each(|site| write!(f, "@{site}"))
+    }
+}
+
+/// A place from which services are borrowed.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+struct SourceFields {
+    /// The id of the namespace.
+    namespace: String,
+    /// The group; null for the one that the caller asks for.
+    group: Option<String>,
+    /// The name of the site; absent for a source in this cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    site: Option<String>,
+}
+
+impl From<SourceFields> for FallbackSource {
+    fn from(fields: SourceFields) -> Self {
+        FallbackSource::new(fields.namespace, fields.group, fields.site.as_deref())
+    }
+}
+
+impl From<FallbackSource> for SourceFields {
+    fn from(source: FallbackSource) -> Self {
+        SourceFields {
+            namespace: source.unqualified_namespace().to_owned(),
+            site: source.site().map(str::to_owned),
+            group: source.group,
+        }
+    }
+}
+
+#[cfg(test)]
+impl JsonSchema for FallbackSource {
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "FallbackSource".into()
+    }
+
+    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        SourceFields::json_schema(generator)
     }
 }
 
@@ -137,4 +200,26 @@ pub struct BorrowedListChange {
     pub after: Vec<Name>,
     /// The number of instances that it borrows after the change.
     pub instances: usize,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_remote_source_has_a_site() {
+        for (text, value) in [
+            ("prod", json!({"namespace": "prod", "group": null})),
+            (
+                "prod/G@west",
+                json!({"namespace": "prod", "group": "G", "site": "west"}),
+            ),
+        ] {
+            let source: FallbackSource = serde_json::from_value(value.clone()).unwrap();
+            assert_eq!(source.to_string(), text);
+            assert_eq!(json!(source), value);
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Json, MissingMember, NoQuery, Nothing, Time};
+use crate::{ApiError, Json, MissingMember, NoQuery, Nothing, Time};
 
 crate::endpoints! {
     /// Lists the sites with the state of their lists at each member, and who reads this cluster.
@@ -17,6 +17,25 @@ crate::endpoints! {
     SetSite: PUT "site" (SiteQuery, Json<SiteBody>) -> Json<SiteChange>;
     /// Removes a site that no fallback rule names. Only for administrators.
     RemoveSite: DELETE "site" (SiteQuery, Nothing) -> Nothing;
+}
+
+/// Checks the name of a site in this field.
+///
+/// # Errors
+/// It does not match `[a-z][a-z0-9-]{0,31}`.
+pub fn check_site_name(field: &str, name: &str) -> Result<(), ApiError> {
+    let is_valid = name.len() <= 32
+        && name.starts_with(|first: char| first.is_ascii_lowercase())
+        && name
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+    match is_valid {
+        true => Ok(()),
+        false => Err(ApiError::invalid(
+            field,
+            "the name of a site must match [a-z][a-z0-9-]{0,31}, as west does",
+        )),
+    }
 }
 
 /// The site that is changed.
@@ -157,4 +176,29 @@ pub struct SiteReader {
     pub namespaces: Vec<String>,
     /// Its last poll.
     pub last_poll: Time,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_a_short_lower_case_label() {
+        for name in ["w", "eu-west-1", &"w".repeat(32)] {
+            assert_eq!(check_site_name("name", name), Ok(()));
+        }
+        for name in [
+            "",
+            "West",
+            "1w",
+            "-w",
+            "w_1",
+            "w@e",
+            "../w",
+            "wé",
+            &"w".repeat(33),
+        ] {
+            assert!(check_site_name("name", name).is_err(), "{name}");
+        }
+    }
 }

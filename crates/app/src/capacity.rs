@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::configurations::{eviction, rules};
-use rollcall_consensus::parts::{fallbacks, secrets, webhooks};
+use rollcall_consensus::parts::{fallbacks, secrets, sites, webhooks};
 use rollcall_core::metrics::Family;
 use rollcall_core::registry::{HiddenRows, RecordKey};
 use rollcall_core::{Limit, Metrics, ServiceKey};
@@ -80,7 +80,7 @@ impl Capacity {
             "rollcall_limit_used_ratio",
             "Share of a limit on stored data that is used, by limit: of services, namespaces, cluster \
              settings, quarantines, persistent instances, configurations, accounts, secrets, rules, \
-             fallback rules, open rollouts and webhooks",
+             fallback rules, sites, open rollouts and webhooks",
             "limit",
             self.limits.iter().map(share),
         );
@@ -141,6 +141,7 @@ fn limits(app: &Application, n_webhooks: usize) -> Vec<Usage> {
             app.fallback_rows().count(|_| true),
             fallbacks::MAX_RULES,
         ),
+        ("sites", app.site_rows().count(|_| true), sites::MAX_SITES),
         ("open_rollouts", rollouts.total(), MAX_OPEN),
         (
             "open_rollouts_per_namespace",

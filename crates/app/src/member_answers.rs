@@ -32,6 +32,7 @@ const QUESTIONS: &[Row] = &[
     row::<naming::search::Wanted>(),
     row::<naming::subscribers::SubscribersHere>(),
     row::<crate::operator_retention::HeldSince>(),
+    row::<crate::sites::report::SitesHere>(),
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),

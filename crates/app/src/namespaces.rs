@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use rollcall_api_types::administration::Namespace;
+use rollcall_core::RemoteNamespace;
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
 use rollcall_domain::configs::table::Table;
 use rollcall_node::fallbacks::FallbackRule;
@@ -84,13 +85,14 @@ impl<'a> Namespaces<'a> {
         counts
     }
 
-    /// The namespaces that fallback rules name, each with one of these rules.
+    /// The namespaces of this cluster that fallback rules name, each with one of these rules.
     fn in_fallbacks(&self) -> BTreeMap<SmolStr, Arc<FallbackRule>> {
         let mut named = BTreeMap::new();
         for rule in self.exec.node().fallbacks.rules().iter() {
             let sources = rule.sources.iter().map(|source| &source.namespace);
             named.extend(
                 sources
+                    .filter(|id| RemoteNamespace::parse(id).is_none())
                     .chain([&rule.namespace])
                     .map(|id| (id.clone(), rule.clone())),
             );

@@ -27,6 +27,15 @@ pub fn all(application: &Application) -> BTreeMap<String, u64> {
             }
             Part::Fallbacks => digests
                 .extend(of_fallbacks(application).map(|digest| ("the fallback rules".to_owned(), digest))),
+            Part::Sites => {
+                // Each change of a site gives it a new revision. A digest of the rows would be a digest of tokens.
+                let rows = application.site_rows().all();
+                let sum = rows
+                    .values()
+                    .map(|site| site.id ^ site.revision)
+                    .reduce(u64::wrapping_add);
+                digests.extend(sum.map(|sum| ("the sites".to_owned(), sum)));
+            }
             Part::Instances => {} // The digests of services cover them.
             // Released members have these without a digest, and would seem to differ.
             Part::Bridge | Part::Proposals | Part::ClosedProposals | Part::Rollouts => {}

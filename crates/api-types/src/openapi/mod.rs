@@ -10,16 +10,18 @@ mod from_types;
 use crate::endpoint::Declaration;
 use crate::{
     administration, ai, bridge, configurations, events, fallbacks, naming, review, rollouts, secrets,
-    webhooks,
+    site_polls, sites, webhooks,
 };
 
 /// The document as JSON.
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 11] = [
+const AREAS: [(&str, &[Declaration]); 13] = [
     ("naming", naming::ENDPOINTS),
     ("fallbacks", fallbacks::ENDPOINTS),
+    ("sites", sites::ENDPOINTS),
+    ("sites", site_polls::ENDPOINTS),
     ("ai", ai::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),

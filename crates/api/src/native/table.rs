@@ -6,13 +6,15 @@ use std::sync::LazyLock;
 use crate::native::row::Row;
 use crate::native::{
     administration, ai, bridge, configurations, events, fallbacks, naming, review, rollouts, secrets,
-    webhooks,
+    site_polls, sites, webhooks,
 };
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
         naming::rows(),
         fallbacks::rows(),
+        sites::rows(),
+        site_polls::rows(),
         ai::rows(),
         events::rows(),
         configurations::rows(),

@@ -144,6 +144,8 @@ impl Step {
             Part::Baselines => Some(Step::Baselines(None)),
             // A restored cluster must not write to the Nacos of another.
             Part::Bridge => None,
+            // A site has a token in clear text, and a copy of a cluster must not poll with it.
+            Part::Sites => None,
             // A backup has the present state, and not what has led to it.
             Part::History | Part::Notices | Part::ClosedProposals => None,
         }
@@ -334,7 +336,7 @@ impl Backup {
     async fn persistent(&mut self, change: Change) -> Result<Option<Item>, BackupError> {
         let change = match change {
             Change::Instance(change) => change,
-            Change::Bridge(_) => return Ok(None),
+            Change::Bridge(_) | Change::Site(_) => return Ok(None),
             Change::Fallback(change) => {
                 return Ok(change
                     .now

@@ -70,7 +70,7 @@ pub async fn set(
     let new = applied(&key, &rule);
     let mut report = app
         .scans()
-        .run(move |node| report::of(node.registry(), &new, &before, &all_applied(&rows)))
+        .run(move |node| report::of(node, &new, &before, &all_applied(&rows)))
         .await;
     report.replaced = replaced.map(|former| shown(&applied(&key, &former)));
     if !query.dry_run {
@@ -90,16 +90,12 @@ pub async fn remove(app: &Application, query: &FallbackQuery) -> Result<Fallback
     let mut rows = app.fallback_rows().all();
     let before = all_applied(&rows);
     let Some(rule) = rows.remove(&key) else {
-        let [group, service] = [&key.group, &key.service].map(|part| part.as_deref().unwrap_or("*"));
-        return Err(ApiError::not_found(format!(
-            "there is no fallback rule {}/{group}/{service}",
-            key.namespace
-        )));
+        return Err(ApiError::not_found(format!("there is no fallback rule {key}")));
     };
     let removed = applied(&key, &rule);
     let mut report = app
         .scans()
-        .run(move |node| report::of(node.registry(), &removed, &before, &all_applied(&rows)))
+        .run(move |node| report::of(node, &removed, &before, &all_applied(&rows)))
         .await;
     if !query.dry_run {
         write(app, Command::Remove(key)).await?;

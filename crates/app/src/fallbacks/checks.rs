@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use rollcall_api_types::ApiError;
+use rollcall_api_types::fallbacks::FallbackSource;
+use rollcall_api_types::sites::check_site_name;
 use rollcall_consensus::parts::fallbacks::{Key, Rule};
+use rollcall_core::RemoteNamespace;
 
 use crate::application::Application;
 use crate::naming::names;
@@ -41,11 +44,13 @@ pub(crate) fn check_form(key: &Key, rule: &Rule) -> Result<(), ApiError> {
     }
     let mut places = BTreeSet::new();
     for (namespace, group) in &rule.sources {
-        let source = group
-            .as_ref()
-            .map_or_else(|| namespace.to_string(), |group| format!("{namespace}/{group}"));
-        let refusal = |why: &str| ApiError::invalid("sources", format_args!("{source:?}: {why}"));
-        check_place(namespace, group.as_deref()).map_err(|error| refusal(&error.message))?;
+        let source = FallbackSource {
+            namespace: namespace.to_string(),
+            group: group.as_deref().map(str::to_owned),
+        };
+        let refusal =
+            |why: &str| ApiError::invalid("sources", format_args!("{:?}: {why}", source.to_string()));
+        check_source(&source).map_err(|error| refusal(&error.message))?;
         let place = (namespace, group.as_ref().or(key.group.as_ref()));
         if place == (&key.namespace, key.group.as_ref()) {
             return Err(refusal("it is the rule's own place"));
@@ -55,6 +60,11 @@ pub(crate) fn check_form(key: &Key, rule: &Rule) -> Result<(), ApiError> {
         }
     }
     Ok(())
+}
+
+fn check_source(source: &FallbackSource) -> Result<(), ApiError> {
+    check_place(source.unqualified_namespace(), source.group.as_deref())?;
+    source.site().map_or(Ok(()), |site| check_site_name("site", site))
 }
 
 fn check_place(namespace: &str, group: Option<&str>) -> Result<(), ApiError> {
@@ -75,17 +85,67 @@ pub(super) fn check_namespaces(
     let sources = rule.sources.iter().map(|(id, _)| ("sources", id));
     let is_production = production_mark::is_set(app.executor(), own);
     for (field, id) in std::iter::once(("namespace", own)).chain(sources) {
-        if !app.namespaces().exists(id) {
-            let why = format!("there is no namespace {id}; `rollcall namespaces` lists and adds them");
-            return Err(ApiError::not_found(why).at(field));
+        let mark = mark_of(app, id).map_err(|error| error.at(field))?;
+        if is_forced || mark == Some(is_production) {
+            continue;
         }
-        if !is_forced && production_mark::is_set(app.executor(), id) != is_production {
-            let marked = if is_production { own } else { id };
-            let why = format!(
-                "calls in {own} would go to {id}, and only {marked} is marked as production; --force allows that"
-            );
-            return Err(ApiError::conflict(why).at("force"));
-        }
+        let marked = if is_production { own } else { id };
+        let risk = match mark {
+            Some(_) => format!("only {marked} is marked as production"),
+            None => "this node has not heard yet whether that is marked as production".to_owned(),
+        };
+        let why = format!("calls in {own} would go to {id}, and {risk}; --force allows that");
+        return Err(ApiError::conflict(why).at("force"));
     }
     Ok(())
+}
+
+/// The production mark of a namespace that must exist. `None` if its site has not sent one.
+fn mark_of(app: &Application, id: &str) -> Result<Option<bool>, ApiError> {
+    let Some(remote) = RemoteNamespace::parse(id) else {
+        if !app.namespaces().exists(id) {
+            let why = format!("there is no namespace {id}; `rollcall namespaces` lists and adds them");
+            return Err(ApiError::not_found(why));
+        }
+        return Ok(Some(production_mark::is_set(app.executor(), id)));
+    };
+    let RemoteNamespace { namespace, site } = &remote;
+    match app.site_rows().get(site) {
+        Some(row) if row.namespaces.contains(namespace) => Ok(app.site_polls().production_mark(&remote)),
+        Some(row) => Err(ApiError::not_found(format!(
+            "the site {site} is not set with the namespace {namespace}, only with {}; run `rollcall sites set` with all of them",
+            row.namespaces.join(", ")
+        ))),
+        None => Err(ApiError::not_found(format!(
+            "there is no site {site}; `rollcall sites set` adds one"
+        ))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check(namespace: &str, sources: &[&str]) -> Result<(), ApiError> {
+        let key = Key {
+            namespace: namespace.into(),
+            group: None,
+            service: None,
+        };
+        let rule = Rule {
+            sources: sources.iter().map(|&id| (id.into(), None)).collect(),
+            min_instances: 1,
+        };
+        check_form(&key, &rule)
+    }
+
+    #[test]
+    fn only_a_source_may_name_a_site() {
+        assert_eq!(check("prod", &["prod@west", "prod@north", "dev"]), Ok(()));
+        assert!(check("prod@west", &["prod"]).is_err());
+        assert!(check("prod", &["prod@west", "prod@west"]).is_err());
+        for source in ["prod@", "@west", "prod@West", "prod @west", "prod@west@north"] {
+            assert!(check("prod", &[source]).unwrap_err().message.contains(source));
+        }
+    }
 }
