@@ -12,8 +12,8 @@ use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::{
-    backup, completion, config, groups, login, migrate, register, restore, settings, store, users, verify,
-    webhooks,
+    backup, completion, config, groups, login, migrate, register, restore, settings, sites, store, users,
+    verify, webhooks,
 };
 
 /// The help of the program itself. The list that clap makes would fill three screens.
@@ -26,7 +26,7 @@ Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 t
 What is registered      status, services, instances, subscribers, clients, overrides, dns
 AI registry             mcp, agents
 What has happened       why, events, watch, webhooks, dismiss
-Steer traffic           disable, enable, quarantine, weight, fallbacks
+Steer traffic           disable, enable, quarantine, weight, fallbacks, sites
 Register a program      register, deregister
 Configurations          config, secrets, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
@@ -62,6 +62,7 @@ pub(crate) enum Action {
     Dns(dns::Dns),
     #[command(subcommand, arg_required_else_help = false)]
     Fallbacks(fallbacks::FallbackAction),
+    Sites(sites::Sites),
     Instances(instances::Instances),
     Deregister(instances::Deregister),
     Subscribers(clients::Subscribers),
@@ -254,6 +255,18 @@ mod tests {
             assert_eq!(GlobalFlags::read(remove).unwrap().profile.as_deref(), Some("p"));
         }
         assert!(read(&["--node", "a:1"]).is_err_and(|error| error.to_string().contains("needs a command")));
+    }
+
+    #[test]
+    fn a_site_and_this_cluster_have_separate_credentials() {
+        let line = "sites set west https://w1:8848 https://w2:8848 --namespace prod --token-file west.token \
+                    --ca-file west.pem --operator-token-file east.token --tls-authority east.pem";
+        let matches = read(&Vec::from_iter(line.split(' '))).unwrap();
+        let set = matches.subcommand().unwrap().1.subcommand().unwrap().1;
+        let flags = GlobalFlags::read(set).unwrap();
+        assert_eq!(set.get_one::<String>("token_file").unwrap(), "west.token");
+        assert_eq!(flags.get("operator_token_file").unwrap(), "east.token");
+        assert_eq!(flags.get("tls_authority").unwrap(), "east.pem");
     }
 
     #[test]

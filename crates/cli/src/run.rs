@@ -23,8 +23,8 @@ use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::output::complain;
 use crate::{
-    ai, backup, completion, config, demo, groups, health, login, migrate, register, restore, settings, store,
-    users, verify, webhooks,
+    ai, backup, completion, config, demo, groups, health, login, migrate, register, restore, settings, sites,
+    store, users, verify, webhooks,
 };
 
 /// Runs a command line, whose first argument is the name of the program.
@@ -152,6 +152,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Overrides(it) => overrides::list(&call()?, it).await,
         Action::Dns(it) => dns::run(&call()?, it).await,
         Action::Fallbacks(it) => fallbacks::run(&call()?, it).await,
+        Action::Sites(it) => sites::run(&call()?, it).await,
         Action::Instances(it) => instances::list(&call()?, it).await,
         Action::Deregister(it) => instances::deregister(&call()?, it).await,
         Action::Subscribers(it) => clients::subscribers(&call()?, it).await,

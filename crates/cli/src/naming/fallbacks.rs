@@ -1,11 +1,11 @@
 //! `rollcall fallbacks`.
 
 use clap::{ArgGroup, Args, Subcommand};
-use rollcall_api_types::Paging;
 use rollcall_api_types::fallbacks::{
     BorrowedListChange, Fallback, FallbackBody, FallbackQuery, FallbackReport, FallbackSource,
     FallbacksQuery, ListFallbacks, RemoveFallback, SetFallback,
 };
+use rollcall_api_types::{Name, Paging};
 
 use crate::common_flags::{InNamespace, Scope, json};
 use crate::error::CommandError;
@@ -14,7 +14,7 @@ use crate::output::table::{Table, cell, maybe};
 use crate::output::{Output, counted, note};
 use crate::typed_name::TypedName;
 
-/// Lets services without a usable instance borrow those of another namespace or group
+/// Lets services without a usable instance borrow those of another namespace, group or site
 #[derive(Subcommand)]
 pub(crate) enum FallbackAction {
     /// Lists the rules
@@ -48,7 +48,7 @@ pub(crate) struct RuleFlags {
 pub(crate) struct Set {
     #[command(flatten)]
     rule: RuleFlags,
-    /// NAMESPACE or NAMESPACE/GROUP; repeat it for several, in order
+    #[arg(help = "NAMESPACE[/GROUP][@SITE]; repeat it for several, in order")]
     #[arg(long, value_name = "source", group = "sources", value_parser = source)]
     to: Vec<FallbackSource>,
     /// borrow nothing, whatever wider rules say
@@ -57,7 +57,7 @@ pub(crate) struct Set {
     /// borrow while fewer instances are usable [default: 1]
     #[arg(long, value_name = "n", conflicts_with = "none")]
     min_instances: Option<u32>,
-    /// link a production namespace with an unmarked one
+    /// link a production namespace with an unmarked or unread one
     #[arg(long)]
     force: bool,
 }
@@ -71,11 +71,15 @@ fn not_blank(text: &str) -> Result<String, &'static str> {
 }
 
 fn source(text: &str) -> Result<FallbackSource, &'static str> {
-    let mut parts = text.splitn(2, '/');
-    Ok(FallbackSource {
-        namespace: not_blank(parts.next().unwrap_or_default())?,
-        group: parts.next().map(not_blank).transpose()?,
-    })
+    let mut halves = text.splitn(2, '@');
+    let mut place = halves.next().unwrap_or_default().splitn(2, '/');
+    let site = halves.next().map(not_blank).transpose()?;
+    if site.as_ref().is_some_and(|site| site.contains(['/', '@'])) {
+        return Err("want NAMESPACE[/GROUP][@SITE], with the site at the end");
+    }
+    let namespace = not_blank(place.next().unwrap_or_default())?;
+    let group = place.next().map(not_blank).transpose()?;
+    Ok(FallbackSource::new(namespace, group, site.as_deref()))
 }
 
 pub(crate) async fn run(call: &Invocation, action: FallbackAction) -> Result<Outcome, CommandError> {
@@ -130,7 +134,8 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
         min_instances: arguments.min_instances,
         force: arguments.force,
     };
-    for source in &mut body.sources {
+    // The names of local namespaces mean nothing at a site.
+    for source in body.sources.iter_mut().filter(|source| source.site().is_none()) {
         source.namespace = call.namespace_id(&source.namespace).await?;
     }
     let report = call.connection.call::<SetFallback>(&query, &body).await?;
@@ -140,14 +145,17 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
             "warning: the source {source} has no instance for this rule now"
         ));
     }
-    let duplicates = report.duplicates.iter();
+    let duplicates = report
+        .duplicates
+        .iter()
+        .filter(|places| !differ_only_in_site(places));
     let mut lines =
         Vec::from_iter(duplicates.map(|places| format!("these count as one service: {}", joined(places))));
     if report.duplicate_count > lines.len() {
-        lines.push(format!(
-            "{} names exist in several places",
-            report.duplicate_count
-        ));
+        lines.push(match report.duplicate_count {
+            1 => "1 name exists in several places".to_owned(),
+            count => format!("{count} names exist in several places"),
+        });
     }
     let verb = if report.dry_run { "would set" } else { "set" };
     lines.push(format!("{verb} the rule {}", described(rule)));
@@ -161,6 +169,13 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
         ));
     }
     print(call, &report, lines)
+}
+
+/// Most services run at each site, and that deserves no line for each.
+fn differ_only_in_site(places: &[Name]) -> bool {
+    let mut neighbours = places.iter().zip(places.iter().skip(1));
+    neighbours
+        .all(|(a, b)| a.group == b.group && a.namespace.split('@').next() == b.namespace.split('@').next())
 }
 
 async fn query_of(call: &Invocation, flags: &RuleFlags) -> Result<FallbackQuery, CommandError> {
@@ -217,5 +232,20 @@ fn joined(items: &[impl ToString]) -> String {
     match items {
         [] => "none".to_owned(),
         _ => Vec::from_iter(items.iter().map(ToString::to_string)).join(", "),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_source_is_read_as_it_is_printed() {
+        for text in ["prod", "prod/G", "prod@west", "prod/G@west"] {
+            assert_eq!(source(text).unwrap().to_string(), text);
+        }
+        for text in ["prod@", "@west", "prod/@west", "prod@west/G", "prod@west@north"] {
+            assert!(source(text).is_err(), "{text}");
+        }
     }
 }

@@ -48,7 +48,7 @@ pub(crate) fn left(time: Time) -> String {
 }
 
 /// The two largest units of a duration.
-fn rounded(millis: u64) -> String {
+pub(crate) fn rounded(millis: u64) -> String {
     let seconds = millis.saturating_add(500) / 1000;
     let (large, unit, small, small_unit) = match seconds {
         ..60 => (seconds, "s", 0, ""),
