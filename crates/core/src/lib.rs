@@ -26,5 +26,6 @@ pub use model::configuration_key::ConfigurationKey;
 pub use model::instance::{BeatTimes, Instance, RowAddress, RowKey};
 pub use model::limits::{self, Violation};
 pub use model::metadata::Metadata;
+pub use model::remote::{Freshness, RemoteList, RemoteNamespace};
 pub use model::service_key::ServiceKey;
 pub use registry::{ClusterFilter, Registry, Selected, Selection, ServiceView, Turn};

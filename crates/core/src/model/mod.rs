@@ -8,4 +8,5 @@ pub mod host;
 pub mod instance;
 pub mod limits;
 pub mod metadata;
+pub mod remote;
 pub mod service_key;
