@@ -108,10 +108,10 @@ impl Lists {
         }
         let start = page_no.saturating_sub(1).saturating_mul(page_size).max(0) as usize;
         let catalog = self.context.registry.catalog();
-        let mut all = self
-            .fallbacks
-            .rules()
-            .borrowed_names(catalog, namespace, Some(group));
+        let mut all =
+            self.fallbacks
+                .sources()
+                .borrowed_names(&self.fallbacks.rules(), namespace, Some(group));
         if all.is_empty() {
             let (count, names) = catalog.page(namespace, group, (start, page_size as usize), |key| {
                 scope.shows(key)
@@ -144,7 +144,7 @@ impl Lists {
 
 impl Names<ServiceKey> for Lists {
     fn version(&self) -> u64 {
-        self.context.registry.catalog().version() + self.fallbacks.n_rule_changes()
+        self.context.registry.catalog().version() + self.fallbacks.names_version()
     }
 
     fn matching(&self, limit: usize, is_meant: &dyn Fn(&ServiceKey) -> bool) -> Vec<ServiceKey> {
@@ -154,8 +154,8 @@ impl Names<ServiceKey> for Lists {
     fn borrowed(&self, namespace: &str, group: Option<&str>) -> Vec<ServiceKey> {
         let names = self
             .fallbacks
-            .rules()
-            .borrowed_names(self.context.registry.catalog(), namespace, group);
+            .sources()
+            .borrowed_names(&self.fallbacks.rules(), namespace, group);
         names
             .into_iter()
             .filter_map(|(key, has_instance)| has_instance.then_some(key))

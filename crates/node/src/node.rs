@@ -8,7 +8,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use rollcall_core::events::{Author, Cause};
-use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
+use rollcall_core::{
+    ConfigurationKey, Freshness, Limits, Metrics, Millis, Now, Registry, RemoteList, RemoteNamespace,
+    ServiceKey,
+};
 use rollcall_distro::{Effect, Report, ServingSource, Stage};
 
 use crate::action::{Action, Actions};
@@ -423,6 +426,24 @@ impl Node {
         }
     }
 
+    /// Sets some lists of a site's namespace and its freshness in one step, and pushes what that alters.
+    ///
+    /// Its other lists stay, also while it is missing. The instances are shared with the caller, not copied.
+    pub fn update_remote(
+        &self,
+        source: &RemoteNamespace,
+        lists: Vec<RemoteList>,
+        freshness: Freshness,
+        turn: &mut Turn<'_>,
+    ) {
+        self.fallbacks.update_remote(source, lists, freshness, turn);
+    }
+
+    /// Forgets the lists of a site's namespace, and pushes what that alters.
+    pub fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
+        self.fallbacks.remove_remote(source, turn);
+    }
+
     /// Notes who has sent an admitted request over a connection. The rights of this caller decide about its pushes.
     pub fn identify(&self, id: ConnectionId, identity: &Identity) {
         let connection = self.connections.get(id);
@@ -450,6 +471,11 @@ impl Node {
     /// True while the data of a majority confirm the lists of this node.
     pub fn is_confirmed(&self) -> bool {
         self.context.engine.is_confirmed()
+    }
+
+    /// True while lists may lack providers that have not registered again after a cold start.
+    pub fn awaits_providers(&self, now: Now) -> bool {
+        self.context.engine.awaits_providers(now)
     }
 
     /// Monotonic time of the last tick.

@@ -4,7 +4,9 @@
 //! against the versions of the lists that it was made of, so no reader gets an old one, and writes renew nothing.
 
 mod borrowing;
+mod remote_views;
 mod rules;
+mod source_lists;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -13,11 +15,14 @@ use arc_swap::ArcSwap;
 use foldhash::fast::FixedState;
 use rollcall_core::registry::RefTime;
 use rollcall_core::sync::{DashMap, Mutex};
-use rollcall_core::{Metrics, Millis, Now, ServiceKey, ServiceView};
+use rollcall_core::{Freshness, Metrics, Millis, Now, RemoteList, RemoteNamespace, ServiceKey, ServiceView};
 
 pub use self::borrowing::Borrowing;
-use self::borrowing::{shown, version_of};
+use self::borrowing::{version_and_freshness, version_of};
+pub use self::remote_views::RemoteListingObserver;
+use self::remote_views::RemoteViews;
 pub use self::rules::{FallbackRule, FallbackRules, FallbackSource};
+pub use self::source_lists::SourceLists;
 use crate::component::Component;
 use crate::context::NodeContext;
 use crate::turn::Turn;
@@ -38,6 +43,7 @@ pub struct Fallbacks {
     is_used: AtomicBool,
     /// True when the store had rules at the start of this process.
     had_stored_rules: AtomicBool,
+    remote: RemoteViews,
     views: DashMap<ServiceKey, Arc<Mutex<KeptView>>, FixedState>,
     n_views: AtomicUsize,
     next_sweep: AtomicU64,
@@ -62,6 +68,7 @@ impl Fallbacks {
             n_rule_changes: AtomicU64::new(0),
             is_used: AtomicBool::new(false),
             had_stored_rules: AtomicBool::new(false),
+            remote: RemoteViews::default(),
             views: DashMap::with_hasher(FixedState::with_seed(context.config.seed)),
             n_views: AtomicUsize::new(0),
             next_sweep: AtomicU64::new(0),
@@ -83,8 +90,44 @@ impl Fallbacks {
         self.views.iter().map(|kept| kept.key().clone()).collect()
     }
 
-    pub(crate) fn n_rule_changes(&self) -> u64 {
-        self.n_rule_changes.load(Ordering::SeqCst)
+    /// The local and remote lists that rules can borrow from.
+    pub fn sources(&self) -> SourceLists<'_> {
+        SourceLists {
+            registry: &self.context.registry,
+            remote: Some(&self.remote),
+        }
+    }
+
+    /// What a service borrows now; `None` when no rule applies to it.
+    pub fn borrowing(&self, service: &ServiceKey) -> Option<Borrowing> {
+        self.sources().borrowing(&self.rules.load(), service)
+    }
+
+    /// Tells `observer` of all remote services, and of each change from now on. It replaces an earlier observer.
+    pub fn observe_remote_listing(&self, observer: Arc<dyn RemoteListingObserver>) {
+        self.remote.observe_listing(observer);
+    }
+
+    /// Rises when the rules or the names of remote services change.
+    pub(crate) fn names_version(&self) -> u64 {
+        self.n_rule_changes.load(Ordering::SeqCst) + self.remote.names_version()
+    }
+
+    pub(crate) fn update_remote(
+        &self,
+        source: &RemoteNamespace,
+        lists: Vec<RemoteList>,
+        freshness: Freshness,
+        turn: &mut Turn<'_>,
+    ) {
+        let changed = self
+            .remote
+            .update(source, lists, freshness, &self.context.registry);
+        turn.changes.extend(changed);
+    }
+
+    pub(crate) fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
+        turn.changes.extend(self.remote.remove(source));
     }
 
     /// Notes the rules that a starting node finds in the store.
@@ -166,9 +209,12 @@ impl Fallbacks {
             return;
         };
         let (consulted, version) = &kept.decided;
-        let sources = consulted.iter().map(|source| shown(registry, source));
+        let lookup = self.sources();
+        let sources = consulted
+            .iter()
+            .map(|source| lookup.list(source).as_ref().map(version_and_freshness));
         if *version != version_of(rule, own, &registry.hidden_rows(own.service()), sources) {
-            let borrowing = Borrowing::decide(rule, own, registry);
+            let borrowing = Borrowing::decide(rule, own, lookup);
             kept.borrowed = borrowing.view(own, registry);
             kept.decided = (borrowing.consulted, borrowing.version);
         }

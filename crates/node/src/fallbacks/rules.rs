@@ -11,7 +11,7 @@ use smol_str::SmolStr;
 /// A place from which services are borrowed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct FallbackSource {
-    /// Id of the namespace.
+    /// Id of the namespace, or a [qualified one](rollcall_core::RemoteNamespace) such as `prod@west`.
     pub namespace: SmolStr,
     /// The group; `None` for the one that the caller asks for.
     pub group: Option<SmolStr>,
@@ -122,7 +122,7 @@ impl FallbackRules {
             .is_some_and(|rule| rule.sources_of(service).any(|key| key == *source))
     }
 
-    /// The names in a namespace for which a source lists a service, each with whether a source has an instance.
+    /// The names in a namespace for which a local source lists a service, each with whether a source has an instance.
     ///
     /// A rule without a group lends the services of a source's group to every group. If `group` is `None`, they appear only
     /// in the group of their source.
@@ -131,6 +131,16 @@ impl FallbackRules {
         catalog: &Catalog,
         namespace: &str,
         group: Option<&str>,
+    ) -> BTreeMap<ServiceKey, bool> {
+        self.borrowed_among(namespace, group, |id, group| catalog.entries(id, group))
+    }
+
+    /// The same for the sources that `entries` lists, as [`Catalog::entries`] does.
+    pub(super) fn borrowed_among(
+        &self,
+        namespace: &str,
+        group: Option<&str>,
+        entries: impl Fn(&str, Option<&str>) -> Vec<(ServiceKey, bool)>,
     ) -> BTreeMap<ServiceKey, bool> {
         let mut places = BTreeSet::new();
         for rule in self.in_namespace(namespace) {
@@ -141,8 +151,7 @@ impl FallbackRules {
         }
         let mut names = BTreeMap::new();
         for (asked, place) in places {
-            for (source, has_instance) in catalog.entries(&place.namespace, place.group.as_deref().or(asked))
-            {
+            for (source, has_instance) in entries(&place.namespace, place.group.as_deref().or(asked)) {
                 let service = ServiceKey::new(namespace, asked.unwrap_or(source.group()), source.name());
                 if self.lends(&source, &service) {
                     *names.entry(service).or_insert(false) |= has_instance;

@@ -6,7 +6,7 @@ use rollcall_node::{MissingData, Node, NodeConfig, NodeError, UnreadyReason};
 use super::*;
 
 /// A node that has found these rules in its store, and perhaps an empty disk snapshot. Then `dev` registers the port 1.
-fn started(stored: &[FallbackRule], has_snapshot: bool) -> World {
+pub(super) fn started(stored: &[FallbackRule], has_snapshot: bool) -> World {
     let mut config = NodeConfig::new("10.0.0.1:8848", &["10.0.0.1:8848"], 1);
     config.copy_period = Millis(1_000);
     let mut alone = Alone {
@@ -38,7 +38,7 @@ fn started(stored: &[FallbackRule], has_snapshot: bool) -> World {
 }
 
 impl World {
-    fn subscribed(&self, namespace: &str) -> Result<Vec<u16>, NodeError> {
+    pub(super) fn subscribed(&self, namespace: &str) -> Result<Vec<u16>, NodeError> {
         let answer = self
             .alone
             .call(|node, turn| node.pushes.subscribe(self.client, &orders(namespace), None, turn));

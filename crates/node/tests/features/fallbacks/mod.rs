@@ -4,6 +4,7 @@
 
 mod cold_start;
 mod model;
+mod sites;
 
 use rollcall_core::registry::{Guarded, HiddenRows, ServiceSettings};
 use rollcall_core::{Instance, Metadata, Millis, ServiceKey, ServiceView};
