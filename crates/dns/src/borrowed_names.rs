@@ -5,9 +5,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rollcall_core::ServiceKey;
 use rollcall_core::registry::Service;
-use rollcall_node::fallbacks::{FallbackRule, FallbackRules};
+use rollcall_core::{Freshness, RemoteNamespace, ServiceKey};
+use rollcall_node::fallbacks::{FallbackRule, FallbackRules, SourceLists};
 
 use crate::label;
 use crate::name_index::{NameIndex, ServiceLabels, closeness_with_default};
@@ -15,6 +15,9 @@ use crate::name_index::{NameIndex, ServiceLabels, closeness_with_default};
 /// The names that some rules add to those of the index.
 pub(crate) struct BorrowedNames<'a> {
     pub(crate) index: &'a NameIndex<Arc<Service>>,
+    /// The services of sites. It is searched only with the namespace of a rule's source, never with that of a query.
+    pub(crate) remote_index: &'a NameIndex<ServiceKey>,
+    pub(crate) sources: SourceLists<'a>,
     pub(crate) rules: Arc<FallbackRules>,
 }
 
@@ -57,9 +60,7 @@ impl BorrowedNames<'_> {
                         .iter()
                         .filter(|source| seen.insert(*source))
                         .any(|source| {
-                            let parent = [group, source.namespace.as_bytes()];
-                            source.group.is_some()
-                                || self.index.is_parent(&parent, |id| id == source.namespace)
+                            source.group.is_some() || self.source_has_group(&source.namespace, group)
                         }),
                 })
         };
@@ -109,10 +110,7 @@ impl BorrowedNames<'_> {
         for rule in &rules {
             for source in &rule.sources {
                 let source_group = source.group.as_deref().map_or(group, str::as_bytes);
-                for lender in self
-                    .index
-                    .competitors([name, source_group, source.namespace.as_bytes()])
-                {
+                for lender in self.lenders(&source.namespace, source_group, name) {
                     let same_group = Some(lender.group()).filter(|same| is_asked(same));
                     let known = rule.group.as_deref().or(same_group).or(named_group);
                     let key = ServiceKey::new(&rule.namespace, known.unwrap_or(&folded_group), lender.name());
@@ -126,6 +124,27 @@ impl BorrowedNames<'_> {
             }
         }
         candidates
+    }
+
+    /// The services of a source that compete for these labels.
+    fn lenders(&self, namespace: &str, group: &[u8], name: &[u8]) -> Vec<ServiceKey> {
+        let labels = [name, group, namespace.as_bytes()];
+        if !RemoteNamespace::is_qualified(namespace) {
+            return self.index.competitors(labels);
+        }
+        let mut lenders = self.remote_index.competitors(labels);
+        lenders.retain(|lender| self.sources.contains(lender));
+        lenders
+    }
+
+    /// True when a source has a service in a group with this label.
+    fn source_has_group(&self, namespace: &str, group: &[u8]) -> bool {
+        let parent = [group, namespace.as_bytes()];
+        if !RemoteNamespace::is_qualified(namespace) {
+            return self.index.is_parent(&parent, |id| id == namespace);
+        }
+        self.sources.freshness(namespace) != Freshness::Missing
+            && self.remote_index.is_parent(&parent, |id| id == namespace)
     }
 
     /// The rules of the namespaces that a label may stand for.

@@ -12,6 +12,7 @@ use dashmap::mapref::entry::Entry;
 use foldhash::fast::RandomState;
 use rollcall_core::ServiceKey;
 use rollcall_core::registry::{ListingObserver, Service};
+use rollcall_node::fallbacks::RemoteListingObserver;
 use rollcall_settings::dns::DnsSettings;
 use smallvec::SmallVec;
 use smol_str::SmolStr;
@@ -40,6 +41,12 @@ pub(crate) trait Indexed: Clone {
 impl Indexed for Arc<Service> {
     fn key(&self) -> &ServiceKey {
         &self.key
+    }
+}
+
+impl Indexed for ServiceKey {
+    fn key(&self) -> &ServiceKey {
+        self
     }
 }
 
@@ -332,6 +339,16 @@ pub(crate) fn closeness_with_default(name: &str, label: Option<&[u8]>, default: 
 impl ListingObserver for NameIndex<Arc<Service>> {
     fn listed(&self, service: &Arc<Service>) {
         self.add(service);
+    }
+
+    fn unlisted(&self, key: &ServiceKey) {
+        self.remove(key);
+    }
+}
+
+impl RemoteListingObserver for NameIndex<ServiceKey> {
+    fn listed(&self, key: &ServiceKey) {
+        self.add(key);
     }
 
     fn unlisted(&self, key: &ServiceKey) {

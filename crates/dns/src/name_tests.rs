@@ -6,13 +6,7 @@ use proptest::prelude::*;
 use rollcall_core::ServiceKey;
 use rollcall_settings::dns::DnsSettings;
 
-use crate::name_index::{Indexed, NameIndex};
-
-impl Indexed for ServiceKey {
-    fn key(&self) -> &ServiceKey {
-        self
-    }
-}
+use crate::name_index::NameIndex;
 
 fn index_of<'a>(services: impl IntoIterator<Item = &'a ServiceKey>) -> NameIndex<ServiceKey> {
     let index = NameIndex::new(&DnsSettings::at(([127, 0, 0, 1], 53).into()));

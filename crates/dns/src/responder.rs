@@ -73,6 +73,7 @@ impl Found {
 pub struct Responder {
     node: Arc<Node>,
     names: Arc<NameIndex<Arc<Service>>>,
+    remote_names: Arc<NameIndex<ServiceKey>>,
     networks: Vec<Network>,
     zone_labels: Vec<String>,
     zone: ZoneFormat,
@@ -89,6 +90,8 @@ impl Responder {
     pub fn new(node: Arc<Node>, settings: &DnsSettings) -> Self {
         let names = Arc::new(NameIndex::<Arc<Service>>::new(settings));
         node.registry().observe_listing(names.clone());
+        let remote_names = Arc::new(NameIndex::<ServiceKey>::new(settings));
+        node.fallbacks.observe_remote_listing(remote_names.clone());
         let mut zone_name = Vec::new();
         host::write_name(&settings.zone, &mut zone_name);
         let name_server = match settings.address.ip() {
@@ -99,6 +102,7 @@ impl Responder {
         };
         Responder {
             names,
+            remote_names,
             networks: settings.networks.clone(),
             zone_labels: settings.zone.split('.').map(str::to_owned).collect(),
             zone: ZoneFormat {
@@ -132,6 +136,8 @@ impl Responder {
     fn borrowed_names(&self) -> BorrowedNames<'_> {
         BorrowedNames {
             index: &self.names,
+            remote_index: &self.remote_names,
+            sources: self.node.fallbacks.sources(),
             rules: self.node.fallbacks.rules(),
         }
     }

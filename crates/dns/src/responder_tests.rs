@@ -9,7 +9,10 @@ use hickory_proto::op::{Edns, Message, MessageType, OpCode, Query};
 use hickory_proto::rr::RecordType::{self, A, AAAA, ANY, AXFR, CNAME, NS, SOA, SRV, TXT};
 use hickory_proto::rr::{DNSClass, Name, RData, Record};
 use rollcall_core::registry::ServiceSettings;
-use rollcall_core::{Instance, Limit, Metadata, Micros, Millis, Now, ServiceKey};
+use rollcall_core::{
+    Freshness, Instance, Limit, Metadata, Micros, Millis, Now, RemoteList, RemoteNamespace, ServiceKey,
+};
+use rollcall_node::fallbacks::{FallbackRule, FallbackRules, FallbackSource};
 use rollcall_node::{Actions, ConnectionId, ConnectionInfo, Node, NodeConfig, Turn};
 use rollcall_settings::dns::DnsSettings;
 
@@ -660,4 +663,90 @@ fn above_its_rate_a_network_gets_no_more_bytes_than_it_sends_until_the_next_seco
     assert_eq!(dns.send(&asked, Transport::Tcp).1, 350);
     dns.now.mono = Millis(1_000);
     assert_eq!(dns.send(&asked, Transport::Udp).1, 350);
+}
+
+/// Lets `prod` borrow from `prod@west`, where `SHOP/Order_Api` has these addresses.
+fn borrow_from_west(dns: &Fixture, ips: &[&str], freshness: Freshness) {
+    let rule = FallbackRule {
+        namespace: "prod".into(),
+        group: None,
+        service: None,
+        sources: vec![FallbackSource {
+            namespace: "prod@west".into(),
+            group: None,
+        }],
+        min_instances: 1,
+    };
+    let list = RemoteList {
+        group: "SHOP".into(),
+        name: "Order_Api".into(),
+        instances: ips.iter().map(|ip| Arc::new(Instance::at(ip, 80))).collect(),
+        protection: None,
+    };
+    dns.run(|node, turn| {
+        node.set_fallbacks(FallbackRules::new([rule]), turn);
+        node.update_remote(&RemoteNamespace::new("prod", "west"), vec![list], freshness, turn);
+    });
+}
+
+#[test]
+fn a_name_and_its_parent_exist_while_a_site_lends_the_service() {
+    let mut dns = Fixture::new();
+    let names = ["order-api.shop.prod.nacos", "shop.prod.nacos"];
+    let endings: [fn(&Fixture); 3] = [
+        |dns| borrow_from_west(dns, &["10.2.0.1"], Freshness::Missing),
+        |dns| borrow_from_west(dns, &[], Freshness::Current),
+        |dns| dns.run(|node, turn| node.remove_remote(&RemoteNamespace::new("prod", "west"), turn)),
+    ];
+    for end in endings {
+        for freshness in [Freshness::Current, Freshness::Stale] {
+            borrow_from_west(&dns, &["10.2.0.1"], freshness);
+            assert_eq!(dns.data(names[0], A), ["10.2.0.1"]);
+            assert_eq!(dns.code(names[1], A), NoError);
+        }
+        end(&dns);
+        assert_eq!(names.map(|name| dns.code(name, A)), [NXDomain; 2]);
+    }
+}
+
+#[test]
+fn a_name_fails_over_to_a_site_and_returns() {
+    let mut dns = Fixture::new();
+    borrow_from_west(&dns, &["10.2.0.1"], Freshness::Current);
+    for own in [Some("10.1.0.1"), None, Some("10.1.0.2")] {
+        dns.register("prod/SHOP/Order_Api", own.map(|ip| Instance::at(ip, 80)));
+        assert_eq!(
+            dns.data("order-api.shop.prod.nacos", A),
+            [own.unwrap_or("10.2.0.1")]
+        );
+    }
+}
+
+#[test]
+fn a_responder_finds_remote_lists_that_were_loaded_before_it() {
+    let mut dns = Fixture::new();
+    borrow_from_west(&dns, &["10.2.0.1"], Freshness::Stale);
+    dns.responder = Responder::new(dns.node.clone(), &DnsSettings::at(([127, 0, 0, 1], 53).into()));
+    assert_eq!(dns.data("order-api.shop.prod.nacos", A), ["10.2.0.1"]);
+}
+
+#[test]
+fn no_label_stands_for_the_namespace_of_a_site() {
+    let mut dns = Fixture::new();
+    borrow_from_west(&dns, &["10.2.0.1"], Freshness::Current);
+    let hashed = dns
+        .responder
+        .names_of(&ServiceKey::new("prod@west", "SHOP", "Order_Api"))
+        .hashed_name;
+    for name in [
+        "order-api.shop.prod@west.nacos",
+        "order-api.shop.prod-west.nacos",
+        "prod-west.nacos",
+        &hashed,
+    ] {
+        assert_eq!(dns.code(name, A), NXDomain, "{name}");
+    }
+    dns.register("prod-west/SHOP/Order_Api", [Instance::at("10.1.0.1", 80)]);
+    assert_eq!(dns.data("order-api.shop.prod-west.nacos", A), ["10.1.0.1"]);
+    assert_eq!(dns.data("order-api.shop.prod.nacos", A), ["10.2.0.1"]);
 }
