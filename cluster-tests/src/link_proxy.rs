@@ -99,7 +99,7 @@ impl Links {
     /// Otherwise each attempt of a long pause arrives at its end, as at a process that was frozen.
     pub fn lose_abandoned_connections(&self) {
         for proxy in self.proxies.values() {
-            proxy.traffic.loses_abandoned.store(true, Ordering::Relaxed);
+            proxy.lose_abandoned_connections();
         }
     }
 
@@ -112,11 +112,8 @@ impl Links {
 
     /// Bytes that passed on connections of node `from` to node `to`: sent, and received.
     pub fn bytes(&self, from: usize, to: usize) -> (u64, u64) {
-        let traffic = &self.proxies[&(from, to)].traffic;
-        (
-            traffic.there.load(Ordering::Relaxed),
-            traffic.back.load(Ordering::Relaxed),
-        )
+        let proxy = &self.proxies[&(from, to)];
+        (proxy.bytes_sent(), proxy.bytes_received())
     }
 }
 
@@ -125,7 +122,16 @@ struct Traffic {
     there: AtomicU64,
     back: AtomicU64,
     round_trip: Mutex<Duration>,
+    /// Bits a second; 0 is no limit.
+    rate: AtomicU64,
     loses_abandoned: AtomicBool,
+}
+
+impl Traffic {
+    fn transmission_time(&self, n_bytes: usize) -> Duration {
+        let nanos = (n_bytes as u64 * 8_000_000_000).checked_div(self.rate.load(Ordering::Relaxed));
+        Duration::from_nanos(nanos.unwrap_or(0))
+    }
 }
 
 /// A TCP proxy with a switch.
@@ -159,6 +165,14 @@ impl Proxy {
         Ok(proxy)
     }
 
+    /// Starts a proxy on a free port of the target's IP address, so that the target's certificate fits it too.
+    ///
+    /// # Errors
+    /// No port can be opened.
+    pub fn before(target: SocketAddr) -> Result<Self> {
+        Self::start((target.ip(), 0).into(), target)
+    }
+
     /// The address at which the proxy listens.
     pub fn address(&self) -> SocketAddr {
         self.address
@@ -172,6 +186,26 @@ impl Proxy {
     /// Delays each direction of present and new connections by half of this time.
     pub fn set_round_trip(&self, time: Duration) {
         *self.traffic.round_trip.lock() = time;
+    }
+
+    /// Limits each direction of each connection. 0 ends the limit.
+    pub fn set_rate(&self, bits_per_second: u64) {
+        self.traffic.rate.store(bits_per_second, Ordering::Relaxed);
+    }
+
+    /// As [`Links::lose_abandoned_connections`].
+    pub fn lose_abandoned_connections(&self) {
+        self.traffic.loses_abandoned.store(true, Ordering::Relaxed);
+    }
+
+    /// Bytes that have passed to the target.
+    pub fn bytes_sent(&self) -> u64 {
+        self.traffic.there.load(Ordering::Relaxed)
+    }
+
+    /// Bytes that have passed from the target.
+    pub fn bytes_received(&self) -> u64 {
+        self.traffic.back.load(Ordering::Relaxed)
     }
 }
 
@@ -251,20 +285,8 @@ async fn serve(
     let (from_dialler, to_dialler) = dialler.split();
     let (from_acceptor, to_acceptor) = acceptor.split();
     let end = tokio::try_join!(
-        pump(
-            from_dialler,
-            to_acceptor,
-            state.clone(),
-            &traffic.there,
-            &traffic.round_trip
-        ),
-        pump(
-            from_acceptor,
-            to_dialler,
-            state.clone(),
-            &traffic.back,
-            &traffic.round_trip
-        ),
+        pump(from_dialler, to_acceptor, state.clone(), &traffic.there, &traffic),
+        pump(from_acceptor, to_dialler, state.clone(), &traffic.back, &traffic),
     );
     if end.is_err() {
         reset(&dialler)?;
@@ -289,11 +311,12 @@ async fn pump(
     mut to: WriteHalf<'_>,
     mut state: watch::Receiver<LinkState>,
     counter: &AtomicU64,
-    round_trip: &Mutex<Duration>,
+    traffic: &Traffic,
 ) -> Result<()> {
     let mut buffer = vec![0; 16 * 1024];
     // What was read, with the time at which it arrives. An empty read is the end of the stream.
     let mut in_flight: VecDeque<(Instant, Vec<u8>)> = VecDeque::new();
+    let mut busy_until = Instant::now();
     loop {
         until_open(&mut state).await?;
         let next = in_flight.front().map(|(due, _)| *due);
@@ -315,8 +338,9 @@ async fn pump(
             changed = state.changed() => changed?,
             () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {}
             n = from.read(&mut buffer), if !has_ended && in_flight.len() < IN_FLIGHT => {
-                let due = Instant::now() + *round_trip.lock() / 2;
-                in_flight.push_back((due, buffer[..n?].to_vec()));
+                let bytes = buffer[..n?].to_vec();
+                busy_until = busy_until.max(Instant::now()) + traffic.transmission_time(bytes.len());
+                in_flight.push_back((busy_until + *traffic.round_trip.lock() / 2, bytes));
             }
         }
     }
@@ -391,6 +415,19 @@ mod tests {
         let mut received = Vec::new();
         stream.read_to_end(&mut received).await?;
         assert!(received == sent && began.elapsed() >= time);
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_limited_link_keeps_its_rate_and_counts_the_bytes() -> Result<()> {
+        let (proxy, mut stream) = echo().await?;
+        proxy.set_rate(4_000_000);
+        let began = Instant::now();
+        stream.write_all(&vec![0; 50_000]).await?;
+        stream.shutdown().await?;
+        stream.read_to_end(&mut Vec::new()).await?;
+        assert!(began.elapsed() >= Duration::from_millis(100));
+        assert_eq!([proxy.bytes_sent(), proxy.bytes_received()], [50_000; 2]);
         Ok(())
     }
 
