@@ -5,6 +5,7 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::OnceLock;
 use std::task::{Context as TaskContext, Poll};
 
 use anyhow::{Context, Result, ensure};
@@ -129,6 +130,7 @@ pub struct Connection {
     origin: http::Uri,
     local: SocketAddr,
     task: AbortHandle,
+    token: OnceLock<String>,
 }
 
 impl Connection {
@@ -161,7 +163,13 @@ impl Connection {
             origin,
             local,
             task,
+            token: OnceLock::new(),
         })
+    }
+
+    /// Sends this token with each later call whose answer is read. A connection keeps its first token.
+    pub fn use_token(&self, token: &str) {
+        self.token.get_or_init(|| token.to_owned());
     }
 
     /// The local address of the connection.
@@ -181,7 +189,10 @@ impl Connection {
     ///
     /// # Errors
     /// The gRPC status is not OK.
-    pub async fn call_raw(&self, payload: Payload) -> Result<Payload, tonic::Status> {
+    pub async fn call_raw(&self, mut payload: Payload) -> Result<Payload, tonic::Status> {
+        if let Some((metadata, token)) = payload.metadata.as_mut().zip(self.token.get()) {
+            metadata.headers.insert("accessToken".to_owned(), token.clone());
+        }
         let client = RequestClient::with_origin(self.wire.clone(), self.origin.clone());
         let mut client = client.max_decoding_message_size(MAX_ANSWER);
         Ok(client.request(payload).await?.into_inner())

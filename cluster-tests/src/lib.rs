@@ -25,7 +25,10 @@
 //! | [`ports`], [`reaper`] | addresses of a cluster; clean-up after a test process has ended |
 //! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
 //! | [`faulty_disk`], [`wall_clock`] | a disk that can hang or be full; a wall clock that can be set |
-//! | [`link_proxy`] | a proxy between two members that can delay, cut, pause and refuse connections |
+//! | [`link_proxy`] | a proxy between two members or sites that can delay, limit, cut, pause and refuse connections |
+//! | [`two_sites`] | two clusters that read each other over a slow link |
+//! | [`client_program`] | an official SDK as a child process |
+//! | [`flood`], [`cpu_quota`] | more queries than a node with little CPU time can serve |
 //! | [`connection`], [`client`], [`sdk`] | gRPC: a connection, a client on it, a client that reconnects as SDKs do |
 //! | [`applications`] | what applications with each official SDK would hold after the same pushes |
 //! | [`address_server`] | an HTTP server that gives nodes the member list |
@@ -49,13 +52,16 @@ pub mod authority;
 pub mod beating_instance;
 pub mod binary;
 pub mod client;
+pub mod client_program;
 pub mod cluster;
 pub mod command_line;
 pub mod configuration_listener;
 pub mod connection;
+pub mod cpu_quota;
 pub mod daemon;
 pub mod earlier_release;
 pub mod faulty_disk;
+pub mod flood;
 pub mod http;
 pub mod http2_frames;
 pub mod identity_providers;
@@ -74,6 +80,7 @@ pub mod short_tokens;
 pub mod speed;
 pub mod times;
 pub mod tls_cluster;
+pub mod two_sites;
 pub mod udp;
 pub mod users;
 pub mod wait;

@@ -46,6 +46,7 @@ struct Shared {
     last_end: Mutex<Option<String>>,
     pause: Duration,
     health_timeout: Duration,
+    token: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -70,13 +71,33 @@ impl SdkClient {
     /// As [`SdkClient::start`], with a pause before it connects to the next server. Official SDKs need up to some
     /// seconds until they have registered again.
     pub async fn with_pause(servers: Vec<SocketAddr>, first: usize, pause: Duration) -> Self {
-        Self::connect(servers, first, pause, HEALTH_CHECK).await
+        Self::connect(servers, first, pause, HEALTH_CHECK, None).await
     }
 
     /// As [`SdkClient::start`], for tests in which no server hangs. A slow machine does not make this client close its
     /// connection, which would end its instances.
     pub async fn patient(servers: Vec<SocketAddr>, first: usize) -> Self {
-        Self::connect(servers, first, Duration::ZERO, speed::deadline(HEALTH_CHECK)).await
+        Self::connect(
+            servers,
+            first,
+            Duration::ZERO,
+            speed::deadline(HEALTH_CHECK),
+            None,
+        )
+        .await
+    }
+
+    /// As [`SdkClient::patient`], for a cluster with logins.
+    pub async fn with_token(servers: Vec<SocketAddr>, first: usize, token: &str) -> Self {
+        let health_timeout = speed::deadline(HEALTH_CHECK);
+        Self::connect(
+            servers,
+            first,
+            Duration::ZERO,
+            health_timeout,
+            Some(token.to_owned()),
+        )
+        .await
     }
 
     async fn connect(
@@ -84,6 +105,7 @@ impl SdkClient {
         first: usize,
         pause: Duration,
         health_timeout: Duration,
+        token: Option<String>,
     ) -> Self {
         let shared = Arc::new(Shared {
             servers,
@@ -98,6 +120,7 @@ impl SdkClient {
             last_end: Mutex::default(),
             pause,
             health_timeout,
+            token,
         });
         let task = tokio::spawn(Arc::clone(&shared).run(first));
         let client = SdkClient { shared, task };
@@ -255,6 +278,9 @@ impl Shared {
     /// Runs one session, from its connection to its end. Returns the next server if the node named one.
     async fn serve(&self, server: SocketAddr) -> Result<Option<SocketAddr>> {
         let client = Arc::new(Client::connect(server).await?);
+        if let Some(token) = &self.token {
+            client.connection().use_token(token);
+        }
         let (rows, subscriptions) = {
             let wanted = self.wanted.lock();
             (wanted.rows.clone(), wanted.subscriptions.clone())

@@ -58,7 +58,7 @@ func (s *session) run(verb, name string, arguments []string) any {
 		}
 		s.connect(param, arguments[1:]...)
 	case "follow":
-		s.naming = connect(arguments[0], servers...)
+		s.connect(settings(arguments[0], servers), arguments[1:]...)
 		s.seen = subscribe(s.naming, named(name))
 	case "emptied":
 		for _, told := range s.seen.all() {

@@ -34,8 +34,8 @@ class Session:
         """Whether the client has cancelled the task that serves all its listeners."""
         return self.configurations.grpc_client_proxy.listen_task.cancelled()
 
-    async def follow(self, namespace: str) -> None:
-        self.naming = await connected(NacosNamingService.create_naming_service, None, namespace)
+    async def follow(self, namespace: str, *credentials: str) -> None:
+        self.naming = await connected(NacosNamingService.create_naming_service, None, namespace, *credentials)
         await self.subscribe()
 
     def emptied(self) -> bool:

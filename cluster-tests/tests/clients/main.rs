@@ -28,21 +28,16 @@ mod secrets;
 mod tls;
 
 use std::collections::BTreeSet;
-use std::io::{BufRead, BufReader, Write};
-use std::path::Path;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::io::Write;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use cluster_tests::client_program::{ANSWER_WITHIN, Program, command_of};
 use cluster_tests::{Cluster, Node, eventually};
 use serde_json::Value;
-use tempfile::TempDir;
-use tokio::sync::mpsc::UnboundedReceiver;
 
 /// Longest time of one scenario program.
 const PATIENCE: Duration = Duration::from_secs(400);
-/// Longest time until a program starts and answers a command, on a busy machine.
-const ANSWER_WITHIN: Duration = Duration::from_secs(120);
 
 /// The scenarios of every client. `clients/README.md` describes them.
 const SCENARIOS: [&str; 27] = [
@@ -162,101 +157,6 @@ async fn the_admin_sdk_manages_the_cluster() {
         "server",
     ];
     pass("java-admin", &scenarios).await;
-}
-
-/// Returns the command line of a client, after building or installing it.
-fn command_of(name: &str) -> Result<Vec<String>> {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/clients.sh");
-    let output = Command::new("bash")
-        .arg(script)
-        .arg(name)
-        .stderr(Stdio::inherit())
-        .output()?;
-    ensure!(
-        output.status.success(),
-        "scripts/clients.sh {name} ended with {}",
-        output.status
-    );
-    let line = String::from_utf8(output.stdout)?;
-    let command = line
-        .trim_end()
-        .strip_prefix(&format!("{name}="))
-        .with_context(|| format!("unexpected line {line:?}"))?;
-    Ok(command.split(' ').map(str::to_owned).collect())
-}
-
-/// A scenario program. Dropping the value ends it.
-struct Program {
-    child: Child,
-    input: ChildStdin,
-    lines: UnboundedReceiver<String>,
-    scratch: TempDir,
-}
-
-impl Program {
-    /// Starts a program with the addresses of the nodes and a folder of its own.
-    fn start(command: &[String], cluster: &Cluster) -> Result<Self> {
-        let servers: Vec<String> = cluster.nodes().iter().map(Node::address).collect();
-        Self::start_at(command, &servers)
-    }
-
-    /// The same with other addresses.
-    fn start_at(command: &[String], servers: &[String]) -> Result<Self> {
-        let scratch = tempfile::tempdir()?;
-        let (program, args) = command.split_first().context("an empty command")?;
-        let mut child = Command::new(program)
-            .args(args)
-            .arg(servers.join(","))
-            .arg(scratch.path())
-            // The clients store caches and logs in the home directory.
-            .env("HOME", scratch.path())
-            .env("PYTHONDONTWRITEBYTECODE", "1")
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .with_context(|| format!("cannot start {program}"))?;
-        let input = child.stdin.take().context("no standard input")?;
-        let output = child.stdout.take().context("no standard output")?;
-        let (sender, lines) = tokio::sync::mpsc::unbounded_channel();
-        std::thread::spawn(move || {
-            for line in BufReader::new(output).lines().map_while(Result::ok) {
-                if sender.send(line).is_err() {
-                    break;
-                }
-            }
-        });
-        Ok(Program {
-            child,
-            input,
-            lines,
-            scratch,
-        })
-    }
-
-    /// Sends a command to a program `NAME-login`. Returns the answer, which begins with `done` or `error`.
-    async fn ask(&mut self, command: &str) -> Result<String> {
-        writeln!(self.input, "{}", command.trim_end())?;
-        while let Ok(Some(line)) = tokio::time::timeout(ANSWER_WITHIN, self.lines.recv()).await {
-            if line.starts_with("done ") || line.starts_with("error ") {
-                return Ok(line);
-            }
-        }
-        bail!("no answer to {command}")
-    }
-
-    /// Sends a command that must succeed.
-    async fn must(&mut self, command: &str) -> Result<String> {
-        let answer = self.ask(command).await?;
-        ensure!(answer.starts_with("done "), "{command}: {answer}");
-        Ok(answer)
-    }
-}
-
-impl Drop for Program {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
 }
 
 /// Runs the scenarios of one client on a new cluster, except those in `without`, for which the client has no call.

@@ -62,7 +62,7 @@ public final class Login {
             }
             case "start" -> start(servers, words);
             case "follow" -> {
-                naming = NacosFactory.createNamingService(Clients.settings(servers, words[2]));
+                naming = NacosFactory.createNamingService(settings(servers, words));
                 Driver.until("the client subscribes", Driver.RECONNECTED, () -> {
                     Driver.check("UP".equals(naming.getServerStatus()), "the client is not connected");
                     naming.subscribe(name, seen);

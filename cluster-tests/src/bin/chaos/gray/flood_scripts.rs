@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::command_line::rollcall;
+use cluster_tests::flood::Flood;
 use cluster_tests::{List, Node, Service};
 use futures_util::future::join_all;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use crate::findings::{Fault, Measure};
-use crate::gray::flood::Flood;
 use crate::gray::programs::{Fleet, NAME};
 use crate::gray::stage::{REPORTED, Role, STARTED, Stage};
 
@@ -78,7 +78,7 @@ pub(super) async fn play(stage: &Stage<'_>, flooded: Flooded) -> Result<()> {
     };
     let mut floods = Vec::new();
     for node in &targets {
-        floods.push(Flood::prepare(node, &Service::new(GRPC_SERVICE)).await?);
+        floods.push(Flood::prepare(node, &Service::new(GRPC_SERVICE), None).await?);
     }
     let term = term_at(&nodes[leader]).await?;
 

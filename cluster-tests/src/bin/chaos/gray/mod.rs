@@ -4,12 +4,9 @@
 //! | file | what it has |
 //! |---|---|
 //! | `scripts`, `flood_scripts` | the scenarios |
-//! | `flood`, `cpu_quota` | the load of a flood |
 //! | `stage` | the nodes, and the checks that scripts share |
 //! | `programs` | the Java clients and HAProxy |
 
-mod cpu_quota;
-mod flood;
 mod flood_scripts;
 mod programs;
 mod scripts;

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::connection::{Payload, payload};
-use cluster_tests::{Client, Node, Service};
 use futures_util::StreamExt;
 use futures_util::future::try_join_all;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, timeout_at};
 
-use crate::gray::cpu_quota::CpuQuota;
+use crate::client::Client;
+use crate::connection::{Payload, payload};
+use crate::cpu_quota::CpuQuota;
+use crate::model::Service;
+use crate::node::Node;
 
 /// The time that a query shall wait on average.
 const WANTED_WAIT: Duration = Duration::from_millis(1_500);
@@ -27,7 +29,7 @@ const CALIBRATION_INTERVAL: Duration = Duration::from_secs(5);
 const N_TRIAL_QUERIES: usize = 2_000;
 
 /// Connections that query one node for one service.
-pub(super) struct Flood {
+pub struct Flood {
     address: String,
     clients: Vec<Client>,
     query: Payload,
@@ -37,8 +39,13 @@ pub(super) struct Flood {
 
 impl Flood {
     /// Connects, and measures what a query costs.
-    pub(super) async fn prepare(node: &Node, service: &Service) -> Result<Self> {
+    pub async fn prepare(node: &Node, service: &Service, token: Option<&str>) -> Result<Self> {
         let clients = try_join_all((0..N_CONNECTIONS).map(|_| node.client())).await?;
+        if let Some(token) = token {
+            clients
+                .iter()
+                .for_each(|client| client.connection().use_token(token));
+        }
         let query = payload("ServiceQueryRequest", &service.to_json());
         let connection = clients[0].connection();
         connection.call(query.clone()).await?.accepted()?;
@@ -59,12 +66,12 @@ impl Flood {
     }
 
     /// Gives the node so little CPU time that a small flood is enough.
-    pub(super) fn limit(&self, node: &Node) -> Result<CpuQuota> {
+    pub fn limit(&self, node: &Node) -> Result<CpuQuota> {
         CpuQuota::limit(node, self.cores())
     }
 
     /// Keeps as many queries open as the node serves in [`WANTED_WAIT`]. Fails if they have waited much less.
-    pub(super) async fn run(self, duration: Duration) -> Result<()> {
+    pub async fn run(self, duration: Duration) -> Result<()> {
         let end = Instant::now() + duration;
         // The node has other work too.
         let mut rate: f64 = (self.cores() / self.cost / 2.0).min(WANTED_RATE);

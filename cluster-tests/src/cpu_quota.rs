@@ -4,13 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use cluster_tests::Node;
+
+use crate::node::Node;
 
 /// The default period of the kernel and of Kubernetes.
 const PERIOD_MICROS: f64 = 100_000.0;
 
 /// A cgroup with one node. The drop removes it, and so ends the limit.
-pub(super) struct CpuQuota {
+pub struct CpuQuota {
     group: PathBuf,
     /// The cgroup of this program, from which the node has come.
     former: PathBuf,
@@ -18,7 +19,11 @@ pub(super) struct CpuQuota {
 }
 
 impl CpuQuota {
-    pub(super) fn limit(node: &Node, cores: f64) -> Result<Self> {
+    /// Moves the node into a cgroup with this quota.
+    ///
+    /// # Errors
+    /// The node does not run, or the cgroup cannot be made. That needs root.
+    pub fn limit(node: &Node, cores: f64) -> Result<Self> {
         let pid = node.pid().context("the node does not run")?.to_string();
         let is_v2 = Path::new("/sys/fs/cgroup/cgroup.controllers").exists();
         let root = Path::new(if is_v2 {
