@@ -149,9 +149,15 @@ tier_console() {
   step scripts/console-test.sh
 }
 
+prepare_site_clients() {
+  scripts/clients.sh java-1 java-2 go python-grpc >/dev/null
+  scripts/dns-clients.sh >/dev/null
+}
+
 tier_ecosystem() {
   scripts/ecosystem.sh >/dev/null
   scripts/identity-providers.sh keycloak >/dev/null
+  prepare_site_clients
   with_program
   ignored_tests --test long -- ecosystem:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
@@ -335,6 +341,8 @@ tier_chaos() {
   step scripts/chaos.sh
   step scripts/chaos.sh --gray
   step scripts/chaos.sh --flood
+  prepare_site_clients
+  ignored_tests --test long -- sites::floods::
   step counted checker_finds_nodes_that_serve_too_early
 }
 

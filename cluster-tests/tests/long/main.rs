@@ -2,4 +2,5 @@
 
 mod ecosystem;
 mod mirror;
+mod sites;
 mod soak;

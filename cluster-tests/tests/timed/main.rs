@@ -10,3 +10,4 @@ mod memory;
 mod native_load;
 mod overload;
 mod persistent_load;
+mod site_load;

@@ -94,6 +94,12 @@ impl Calls {
         self.0.iter().filter(move |call| call.via == via)
     }
 
+    /// The calls made with these references.
+    pub(crate) fn only(mut self, vias: &[&str]) -> Self {
+        self.0.retain(|call| vias.contains(&call.via.as_str()));
+        self
+    }
+
     /// Checks that each of these references made at least `n_wanted` calls.
     pub(crate) fn at_least(&self, n_wanted: usize, vias: &[&str]) -> Result<usize> {
         for via in vias {

@@ -14,9 +14,9 @@ use crate::ecosystem::older_frameworks::OPTIONS;
 use crate::ecosystem::steps::{JVM_STARTS, Steps};
 use crate::ecosystem::{JVM_ENDS, dubbo_options, spring_with};
 
-const SPRING_LOGIN: &str = "spring.cloud.nacos";
-const REFERENCES: &[&str] = &["interface", "application", "either", "wildcard"];
-const BY_APPLICATION: &[&str] = &["application", "either"];
+pub(super) const SPRING_LOGIN: &str = "spring.cloud.nacos";
+pub(super) const REFERENCES: &[&str] = &["interface", "application", "either", "wildcard"];
+pub(super) const BY_APPLICATION: &[&str] = &["application", "either"];
 const BORROWED: &str = "greeter-1:20880";
 
 /// Starts three nodes with logins. Each user may read and write one resource.
@@ -38,7 +38,7 @@ async fn link(node: &Node, namespace: &str, source: &str) -> Result<()> {
     operate(node, &format!("fallbacks set -n {namespace} --to {source}")).await
 }
 
-async fn listed(cluster: &Cluster, service: &Service, provider: &str) {
+pub(super) async fn listed(cluster: &Cluster, service: &Service, provider: &str) {
     for http in cluster.nodes().iter().map(Node::operator) {
         eventually(&format!("{provider} is listed"), JVM_STARTS, || async {
             http.list(service).await?.expect(&[provider])
@@ -48,7 +48,12 @@ async fn listed(cluster: &Cluster, service: &Service, provider: &str) {
 }
 
 /// Waits for a series of calls in which this provider answers all of the references `served`, and all others fail.
-async fn settles(caller: &App, references: &[&str], served: &[&str], provider: &str) -> Result<()> {
+pub(super) async fn settles(
+    caller: &App,
+    references: &[&str],
+    served: &[&str],
+    provider: &str,
+) -> Result<()> {
     try_eventually(JVM_STARTS, || async {
         let from = Instant::now();
         try_eventually(JVM_STARTS, || async {
@@ -69,7 +74,13 @@ async fn settles(caller: &App, references: &[&str], served: &[&str], provider: &
 
 /// Calls go to a provider that has just started, and back to the borrowed one when it stops.
 /// Dubbo refuses calls before it deregisters, so a call may fail at the stopping provider, but never for an empty list.
-async fn follows(caller: &App, references: &[&str], provider: App, own: &str, borrowed: &str) -> Result<()> {
+pub(super) async fn follows(
+    caller: &App,
+    references: &[&str],
+    provider: App,
+    own: &str,
+    borrowed: &str,
+) -> Result<()> {
     settles(caller, references, references, own).await?;
     let from = Instant::now();
     provider.terminate()?;
@@ -95,7 +106,7 @@ async fn follows(caller: &App, references: &[&str], provider: App, own: &str, bo
     Ok(())
 }
 
-fn discovery(setting: &str) -> Vec<String> {
+pub(super) fn discovery(setting: &str) -> Vec<String> {
     vec![format!("-Dspring.cloud.nacos.discovery.{setting}")]
 }
 

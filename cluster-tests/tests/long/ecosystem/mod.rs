@@ -15,6 +15,7 @@
 //! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`secrets`] | a password that becomes a secret, and changes |
 //! | [`secrets_manual`] | the examples of the page on secrets, also beside a node without the key |
+//! | [`sites`] | applications and SDKs in one of two data centres |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -33,6 +34,7 @@ mod rollouts;
 mod secret_values;
 mod secrets;
 mod secrets_manual;
+mod sites;
 mod steps;
 
 use std::time::{Duration, Instant};
