@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::reported_rule;
 use crate::Name;
 use crate::fallbacks::Fallback;
+use crate::sites::SiteState;
 
 /// The fallback rule of a service, and what it gives now.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -15,10 +17,36 @@ use crate::fallbacks::Fallback;
 pub struct ServiceFallback {
     /// The name that callers ask for.
     pub service: Name,
-    /// The rule that applies.
+    /// The rule that applies. The namespace of a remote source reads `NAMESPACE@SITE`.
+    #[serde(serialize_with = "reported_rule::one")]
     pub rule: Fallback,
     /// The sources that add instances, in order. Empty while callers get the own list.
     pub borrowed: Vec<BorrowedShare>,
+    /// The sources of the rule that are at other sites, in order, whether or not they add instances.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remote: Vec<RemoteSource>,
+}
+
+/// A source at another site.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct RemoteSource {
+    /// The service there. Its namespace reads `NAMESPACE@SITE`.
+    pub source: Name,
+    /// Its site.
+    pub site: SourceSite,
+    /// The first ten of its addresses that a quarantine in this cluster hides, as `ip:port`.
+    pub quarantined: Vec<String>,
+}
+
+/// The site of a remote source.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct SourceSite {
+    /// Its name.
+    pub name: String,
+    /// The state of the source's lists at the node that responds.
+    pub state: SiteState,
 }
 
 /// The fallback rules that have a service as a source. Ten are named at most, first those of production namespaces.
@@ -28,8 +56,10 @@ pub struct ServiceLending {
     /// The source.
     pub service: Name,
     /// The rules whose callers get its instances now.
+    #[serde(serialize_with = "reported_rule::all")]
     pub active: Vec<Fallback>,
     /// The rules that take none of its instances now.
+    #[serde(serialize_with = "reported_rule::all")]
     pub idle: Vec<Fallback>,
     /// The number of further rules, including those of namespaces that the caller may not see.
     pub unnamed: usize,
@@ -41,6 +71,9 @@ pub struct ServiceLending {
 pub struct BorrowedShare {
     /// The service that has the instances.
     pub source: Name,
+    /// The site of a remote source, whose namespace then reads `NAMESPACE@SITE`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SourceSite>,
     /// Their number.
     pub instances: usize,
     /// The first ten, as `ip:port`.
@@ -59,7 +92,11 @@ pub struct BorrowedInstance {
     pub dns_name: Option<String>,
     /// The service in which it is registered.
     pub source: Name,
-    /// The rule by which it is borrowed.
+    /// The site of a remote source, whose namespace then reads `NAMESPACE@SITE`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SourceSite>,
+    /// The rule by which it is borrowed. The namespace of a remote source reads `NAMESPACE@SITE`.
+    #[serde(serialize_with = "reported_rule::one")]
     pub rule: Fallback,
     /// Its IP address or host name.
     pub ip: String,

@@ -10,6 +10,7 @@ mod overview;
 mod problems;
 #[cfg(test)]
 mod problems_tests;
+mod reported_rule;
 mod search;
 mod selector;
 mod services;
@@ -63,6 +64,9 @@ crate::endpoints! {
     ///
     /// Name the instances by `ip` in the query, or by `instances` in the body. 404 when nothing matches. 403, and no
     /// change, when the caller may read a matching service but not change it.
+    ///
+    /// With the name of a service, `quarantine` also finds the instances of its sources at other sites, and hides them in this
+    /// cluster only. `enable` ends that.
     ChangeInstances: PATCH "instances" (InstanceSelector, Json<InstanceChange>) -> Json<TouchedInstances>;
     /// Shows an instance.
     GetInstance: GET "instance" (InstanceQuery, Nothing) -> Json<InstanceInfo>;

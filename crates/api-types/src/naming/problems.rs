@@ -18,7 +18,7 @@ pub struct Problem {
     pub node: Option<String>,
     /// Since when, if that is known.
     pub since: Option<Time>,
-    /// The number of instances, subscribers, listeners, queries or applications.
+    /// The number of instances, subscribers, listeners, queries, applications or rules.
     pub count: Option<usize>,
     /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
     /// subscribers that wait for it.
@@ -131,6 +131,11 @@ pub enum ProblemKind {
     BridgeFailing,
     /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
     BridgeIncomplete,
+    /// The member has not read a namespace of a site for 15 s, which need not be its fault. `message` has the source, its state
+    /// and the last error.
+    SiteUnreachable,
+    /// `count` fallback rules have the remote source in `message`, which no site provides. It adds nothing.
+    SiteUnknown,
     /// `count` applications have used revoked tokens for a minute or more. `message` has the user and the addresses.
     TokensRevoked,
     /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,
@@ -161,6 +166,8 @@ pub enum ProblemKind {
     ProductionBorrows,
     /// A note: the fallback rule in `message` links a production namespace with an unmarked one.
     ProductionLinked,
+    /// A note: another site has polled this cluster within ten minutes. `message` has the namespaces, the account and the addresses.
+    ReadBySites,
     /// A note: the member has refused a connection because of its PROXY header. `message` has the address and the reason.
     ProxyHeaderRefused,
     /// A note: a proxy seems to share or split gRPC connections to the member. `message` has the address and the sign.
@@ -215,6 +222,7 @@ impl ProblemKind {
                 | Self::PermissionsMissing
                 | Self::ProductionBorrows
                 | Self::ProductionLinked
+                | Self::ReadBySites
                 | Self::ProxyHeaderRefused
                 | Self::GrpcProxySuspected
                 | Self::MemoryHigh

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use rollcall_api_types::naming::{
     BorrowedInstance, BorrowedShare, InstanceStatus, InstancesQuery, ServiceFallback, ServiceSelector,
 };
-use rollcall_api_types::{ApiError, Cursor, Page};
-use rollcall_core::{Instance, RowKey, ServiceKey};
+use rollcall_api_types::{ApiError, Cursor, DEFAULT_GROUP, Page};
+use rollcall_core::{Freshness, Instance, RowKey, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_settings::address::join;
@@ -18,7 +18,7 @@ use crate::application::Application;
 use crate::fallback_values::shown;
 use crate::naming::filters::ServiceFilter;
 use crate::naming::instances::InstanceFilter;
-use crate::naming::names;
+use crate::naming::{names, remote_sources};
 use crate::sender::Sender;
 
 /// Largest number of addresses of a source.
@@ -26,15 +26,16 @@ const NAMED_MAX: usize = 10;
 
 /// True while the callers of a service get instances of another one.
 pub(super) fn borrows(node: &Node, service: &ServiceKey) -> bool {
-    let found = node.fallbacks.rules().borrowing(node.registry(), service);
+    let found = node.fallbacks.borrowing(service);
     found.is_some_and(|found| !found.borrowed.is_empty())
 }
 
 /// `None` when no rule applies to the service.
 pub(crate) fn fallback_of(node: &Node, service: &ServiceKey) -> Option<ServiceFallback> {
-    let found = node.fallbacks.rules().borrowing(node.registry(), service)?;
+    let found = node.fallbacks.borrowing(service)?;
     let share = |(source, instances): &(ServiceKey, Vec<Arc<Instance>>)| BorrowedShare {
         source: names::name_of(source),
+        site: remote_sources::site_of(node, source),
         instances: instances.len(),
         addresses: instances
             .iter()
@@ -46,28 +47,31 @@ pub(crate) fn fallback_of(node: &Node, service: &ServiceKey) -> Option<ServiceFa
         service: names::name_of(service),
         rule: shown(&found.rule),
         borrowed: found.borrowed.iter().map(share).collect(),
+        remote: remote_sources::described(node, service),
     })
 }
 
 /// The services with the name of a checked selector that borrow now. The registry need not have them.
 ///
-/// In one namespace, also those whose rule brings nothing, although the caller sees that name elsewhere.
+/// In one namespace, also those whose rule brings nothing, although the caller sees that name elsewhere, or a site
+/// that is not being read may have it.
 pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) -> BTreeSet<ServiceKey> {
     let rules = node.fallbacks.rules();
     let Some(name) = selector.name.as_deref().filter(|_| !rules.is_empty()) else {
         return BTreeSet::new();
     };
-    let namesakes = node
-        .registry()
-        .catalog()
-        .matching(usize::MAX, |key| key.name() == name);
+    let sources = node.fallbacks.sources();
+    let namesakes = sources.with_name(name);
     let namespace = selector.namespace.as_deref().map(str::trim);
+    let is_seen_in = |service: &ServiceKey, other: &ServiceKey| match rules.lends(other, service) {
+        // No permission can name a remote namespace.
+        true => remote_sources::is_remote(other) || scope.shows(other),
+        false => other.group() == service.group() && scope.shows(other),
+    };
     let is_missed = |service: &ServiceKey| {
         namespace.is_some()
             && rules.rule_for(service).is_some()
-            && namesakes.iter().any(|other| {
-                (other.group() == service.group() || rules.lends(other, service)) && scope.shows(other)
-            })
+            && namesakes.iter().any(|other| is_seen_in(service, other))
     };
     let mut found = BTreeSet::new();
     for rule in rules
@@ -87,6 +91,16 @@ pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) 
         }
     }
     found.retain(|service| scope.shows(service) && (borrows(node, service) || is_missed(service)));
+    if let Some(namespace) = namespace.filter(|_| found.is_empty()) {
+        let is_unread = |source: &ServiceKey| sources.freshness(source.namespace()) != Freshness::Current;
+        for rule in rules.in_namespace(namespace) {
+            let group = selector.group.as_deref().or(rule.group.as_deref());
+            let service = ServiceKey::new(namespace, group.unwrap_or(DEFAULT_GROUP), name);
+            if scope.shows(&service) && remote_sources::of(node, &service).iter().any(is_unread) {
+                found.insert(service);
+            }
+        }
+    }
     found
 }
 
@@ -107,12 +121,11 @@ pub async fn list(
     let limit = query.paging.limit.get();
     let shared = app.clone();
     let page = app.scans().page(move |node, _| {
-        let rules = node.fallbacks.rules();
         let mut first = BTreeMap::new();
         let mut total = 0;
         let mut has_more = false;
         for service in borrowers(node, &sender.scope, &query.services) {
-            let Some(found) = rules.borrowing(node.registry(), &service) else {
+            let Some(found) = node.fallbacks.borrowing(&service) else {
                 continue;
             };
             for (source, instances) in &found.borrowed {
@@ -138,6 +151,7 @@ pub async fn list(
                 service: names::name_of(service),
                 dns_name: shared.dns().and_then(|dns| dns.borrowed_name_of(service)),
                 source: names::name_of(source),
+                site: remote_sources::site_of(node, source),
                 rule: shown(rule),
                 ip: instance.ip.to_string(),
                 port: instance.port,
@@ -168,12 +182,14 @@ pub(super) fn usable_without(node: &Node, rows: &[(ServiceKey, RowKey)]) -> Vec<
     for (service, row) in rows {
         by_service.entry(service).or_default().insert(row);
     }
-    let counted = by_service.into_iter().filter_map(|(service, rows)| {
-        let own = node.registry().service(service)?.shown();
+    let counted = by_service.into_iter().map(|(service, rows)| {
+        let Some(own) = node.registry().service(service).map(|found| found.shown()) else {
+            return (service.clone(), 0);
+        };
         let left = own
             .instances()
             .filter(|it| it.is_usable() && !rows.contains(&it.row_key()));
-        Some((service.clone(), left.count()))
+        (service.clone(), left.count())
     });
     counted.collect()
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use rollcall_api_types::Time;
+use rollcall_api_types::fallbacks::FallbackSource;
 use rollcall_api_types::naming::{Problem, ProblemKind};
-use rollcall_core::ServiceKey;
-use rollcall_node::Subject;
+use rollcall_core::{Freshness, RemoteNamespace, ServiceKey};
 use rollcall_node::rights::Scope;
+use rollcall_node::{Node, Subject};
 use rollcall_runtime::executor::Executor;
 
+use crate::application::Application;
 use crate::fallback_values::shown;
 use crate::naming::filters::ServiceFilter;
 use crate::naming::names;
@@ -21,17 +23,16 @@ pub(super) fn borrowers(
     within: &ServiceFilter,
 ) -> impl Iterator<Item = Problem> {
     let node = exec.node();
-    let rules = node.fallbacks.rules();
     let called = called_in_production(exec).into_iter();
     called
         .filter(|service| scope.shows(service))
         .filter_map(move |service| {
-            let borrowed = rules.borrowing(node.registry(), &service)?.borrowed;
+            let borrowed = node.fallbacks.borrowing(&service)?.borrowed;
             let sources = || borrowed.iter().map(|(source, _)| source);
             if !sources().any(|source| within.has(source) || within.has(&service)) {
                 return None;
             }
-            let places = sources().map(|source| format!("{}/{}", source.namespace(), source.group()));
+            let places = sources().map(|source| place(node, source));
             let own = node.registry().service(&service);
             Some(Problem {
                 subject: Some(names::name_of(&service)),
@@ -42,6 +43,17 @@ pub(super) fn borrowers(
                 ..Problem::new(ProblemKind::ProductionBorrows)
             })
         })
+}
+
+fn place(node: &Node, source: &ServiceKey) -> String {
+    let place = FallbackSource {
+        namespace: source.namespace().to_owned(),
+        group: Some(source.group().to_owned()),
+    };
+    match node.fallbacks.sources().freshness(source.namespace()) {
+        Freshness::Stale => format!("{place} (stale)"),
+        Freshness::Current | Freshness::Missing => place.to_string(),
+    }
 }
 
 /// Callers over DNS and plain HTTP do not subscribe, so recent queries count too.
@@ -63,7 +75,12 @@ fn called_in_production(exec: &Executor) -> BTreeSet<ServiceKey> {
 }
 
 /// The rules that link a production namespace with an unmarked one. A mark may change after its rule was checked.
-pub(super) fn links(exec: &Executor, scope: &Scope, within: &ServiceFilter) -> Vec<Problem> {
+pub(super) fn links(app: &Application, scope: &Scope, within: &ServiceFilter) -> Vec<Problem> {
+    let exec = app.executor();
+    let mark_of = |id: &str| match RemoteNamespace::parse(id) {
+        Some(remote) => app.site_polls().production_mark(&remote),
+        None => Some(production_mark::is_set(exec, id)),
+    };
     let rules = exec.node().fallbacks.rules();
     let mut notes = Vec::new();
     for rule in rules
@@ -74,7 +91,7 @@ pub(super) fn links(exec: &Executor, scope: &Scope, within: &ServiceFilter) -> V
         let sources = rule.sources.iter().map(|source| &source.namespace);
         let linked = sources
             .filter(|id| within.has_namespace(id) || within.has_namespace(&rule.namespace))
-            .filter(|id| production_mark::is_set(exec, id) != is_production);
+            .filter(|id| mark_of(id.as_str()).is_some_and(|mark| mark != is_production));
         notes.extend(linked.map(|id| Problem {
             message: Some(format!("{} -> {id}", shown(rule))),
             ..Problem::new(ProblemKind::ProductionLinked)

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use rollcall_api_types::naming::{
     InstanceAction, InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance,
-    TouchedInstances,
+    ServiceSelector, TouchedInstances,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::{Kind, Override, Publisher};
 use rollcall_core::{Instance, Metadata, RowKey, ServiceKey, limits};
 use rollcall_node::{Node, NodeError, Turn};
@@ -23,7 +24,7 @@ use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
 use crate::naming::target::Target;
-use crate::naming::{borrowed, instances, lending, names, rights, rows};
+use crate::naming::{borrowed, instances, lending, names, remote_sources, rights, rows};
 use crate::persistent_instances;
 use crate::sender::Sender;
 
@@ -93,7 +94,11 @@ impl Action {
             .service(service)
             .and_then(|service| service.details(row))
         else {
-            return Ok(());
+            // Without a row, `enable` can only end a quarantine.
+            return match self {
+                Action::Enable => rights::check_operator(sender),
+                _ => Ok(()),
+            };
         };
         match self {
             Action::Enable if details.is_hidden => rights::check_operator(sender),
@@ -150,9 +155,10 @@ impl Action {
                     .registry()
                     .service(service)
                     .and_then(|service| service.details(row));
-                match details.is_some_and(|details| !details.shown.instance.enabled) {
-                    true => set(Aspect::Enabled, &|over| over.enabled = true, turn)?,
-                    false => end_target(node, &target(Aspect::Disabled), turn)?,
+                match details.map(|details| details.shown.instance.enabled) {
+                    Some(false) => set(Aspect::Enabled, &|over| over.enabled = true, turn)?,
+                    Some(true) => end_target(node, &target(Aspect::Disabled), turn)?,
+                    None => {}
                 }
                 let quarantines = quarantines_of(service, row);
                 quarantines
@@ -217,19 +223,94 @@ impl Selection {
             && self.cluster.as_ref().is_none_or(|own| own == cluster)
     }
 
+    fn has_row(&self, sender: &Sender, key: &Row) -> bool {
+        let (service, row) = key;
+        self.services.has(service)
+            && sender.scope.shows(service)
+            && self.has(&row.ip, row.port, &row.cluster)
+            && (self.named.is_empty() || self.named.contains(key))
+    }
+
+    /// The instances that an action touches, sorted.
+    fn rows(&self, node: &Node, sender: &Sender, action: &Action) -> Vec<Row> {
+        let registered = self.registered(node, sender);
+        let mut remote = match action {
+            Action::Quarantine => self.at_sites(node, sender),
+            Action::Enable if node.fallbacks.is_used() => {
+                self.quarantined_at_sites(node, sender, &registered)
+            }
+            _ => BTreeSet::new(),
+        };
+        if remote.is_empty() {
+            return registered;
+        }
+        remote.extend(registered);
+        remote.into_iter().collect()
+    }
+
+    /// The instances of remote sources, under the name that borrows them. An address alone selects none.
+    fn at_sites(&self, node: &Node, sender: &Sender) -> BTreeSet<Row> {
+        let selector = ServiceSelector {
+            namespace: self.services.namespace.clone(),
+            group: self.services.group.clone(),
+            name: self.services.name.clone(),
+        };
+        let mut services = borrowed::borrowers(node, &sender.scope, &selector);
+        services.extend(self.named.iter().map(|(service, _)| service.clone()));
+        let mut found = BTreeSet::new();
+        for service in services {
+            let rows = remote_sources::rows(node, &service).into_iter();
+            found.extend(
+                rows.map(|row| (service.clone(), row))
+                    .filter(|row| self.has_row(sender, row)),
+            );
+        }
+        found
+    }
+
+    /// The quarantines of services with a remote source. They must be able to end while the site does not list the instance.
+    fn quarantined_at_sites(&self, node: &Node, sender: &Sender, registered: &[Row]) -> BTreeSet<Row> {
+        let addresses = BTreeSet::from_iter(
+            registered
+                .iter()
+                .map(|(service, row)| (service.clone(), row.ip.clone(), row.port)),
+        );
+        let mut quarantines = node.records.quarantines();
+        // A quarantine of all clusters ends with any row at its address, and must not count twice.
+        quarantines.retain(|(service, hidden, _)| {
+            hidden.cluster.is_some()
+                || !addresses.contains(&(service.clone(), hidden.ip.clone(), hidden.port))
+        });
+        let rows = quarantines.into_iter().map(|(service, hidden, _)| {
+            let cluster = hidden.cluster.as_deref().or(self.cluster.as_deref());
+            let row = RowKey {
+                ip: hidden.ip.clone(),
+                port: hidden.port,
+                cluster: cluster.unwrap_or(DEFAULT_CLUSTER).into(),
+            };
+            (service, row)
+        });
+        rows.filter(|row| self.has_row(sender, row))
+            .filter(|(service, _)| !remote_sources::of(node, service).is_empty())
+            .collect()
+    }
+
     /// The rows that exist and that the sender may see, sorted.
-    fn rows(&self, node: &Node, sender: &Sender) -> Vec<Row> {
+    fn registered(&self, node: &Node, sender: &Sender) -> Vec<Row> {
         let registry = node.registry();
         if !self.named.is_empty() {
-            let is_meant = |(service, row): &&Row| {
-                self.services.has(service)
-                    && sender.scope.shows(service)
-                    && self.has(&row.ip, row.port, &row.cluster)
-                    && registry
-                        .service(service)
-                        .is_some_and(|service| service.details(row).is_some())
+            let exists = |(service, row): &&Row| {
+                registry
+                    .service(service)
+                    .is_some_and(|service| service.details(row).is_some())
             };
-            return self.named.iter().filter(is_meant).cloned().collect();
+            return self
+                .named
+                .iter()
+                .filter(|row| self.has_row(sender, row))
+                .filter(exists)
+                .cloned()
+                .collect();
         }
         let mut found = Vec::new();
         for service in self.services.walk_at(node, &sender.scope, "", &self.ip) {
@@ -269,7 +350,7 @@ pub async fn change(
     )?;
     let (sender, is_dry_run, missing) = (sender.clone(), change.dry_run, no_match(selector));
     let changing = app.scans().run(move |node| {
-        let rows = selection.rows(node, &sender);
+        let rows = selection.rows(node, &sender, &action);
         if rows.is_empty() {
             return Err(missing.into());
         }

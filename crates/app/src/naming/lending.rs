@@ -10,6 +10,7 @@ use rollcall_runtime::executor::Executor;
 
 use crate::fallback_values::shown;
 use crate::naming::names;
+use crate::naming::rows::has_instances;
 use crate::production_mark;
 
 /// Largest number of rules that are named.
@@ -48,7 +49,7 @@ pub(crate) fn of(exec: &Executor, scope: &Scope, source: &ServiceKey) -> Option<
         .partition(|(rule, _)| production_mark::is_set(exec, &rule.namespace));
     let (mut active, mut idle) = (Vec::new(), Vec::new());
     for (rule, service) in production.into_iter().chain(others).take(NAMED_MAX) {
-        let found = rules.borrowing(node.registry(), service);
+        let found = node.fallbacks.sources().borrowing(&rules, service);
         match found.is_some_and(|found| found.borrowed.iter().any(|(from, _)| from == source)) {
             true => active.push(shown(rule)),
             false => idle.push(shown(rule)),
@@ -62,13 +63,15 @@ pub(crate) fn of(exec: &Executor, scope: &Scope, source: &ServiceKey) -> Option<
     })
 }
 
-/// The same for those of the services whose number of usable instances is 0.
+/// The same for those of the registered services whose number of usable instances is 0.
 pub(super) fn of_emptied(
     exec: &Executor,
     scope: &Scope,
     usable: &[(ServiceKey, usize)],
 ) -> Vec<ServiceLending> {
-    let emptied = usable.iter().filter(|(_, n_usable)| *n_usable == 0);
+    let emptied = usable
+        .iter()
+        .filter(|(service, n_usable)| *n_usable == 0 && has_instances(exec.node().registry(), service));
     emptied
         .filter_map(|(service, _)| of(exec, scope, service))
         .take(SOURCES_MAX)

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `error`, `rights`, `names`, `filters`, `rows` | checks of the caller and of the input, and walks through the registry |
 //! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
-//! | `overrides`, `instances`, `services`, `borrowed`, `lending` | lists and details, from the data of this node |
+//! | `overrides`, `instances`, `services`, `remote_sources`, `borrowed`, `lending` | lists and details, from the data of this node |
 //! | `registrations` | writes of clients over HTTP |
 //! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
@@ -12,7 +12,7 @@
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
 //! | `lost_services`, `dismissal` | the services whose last instance went without a deregistration; the end of that problem |
 //! | `dubbo`, `pollers` | subscriptions that are no problem; subscribers that several members count |
-//! | `fallback_notes` | what the overview says about fallbacks in production |
+//! | `fallback_notes`, `site_problems` | what the overview says about fallbacks in production, and about sites |
 //! | `upkeep` | the task that ends overrides and takes samples |
 
 mod aspects;
@@ -40,6 +40,7 @@ pub(crate) mod overview_scans;
 mod pollers;
 pub mod record_changes;
 pub mod registrations;
+mod remote_sources;
 pub mod rights;
 mod rows;
 pub mod search;
@@ -48,6 +49,7 @@ pub mod service_changes;
 pub mod services;
 mod shared_results;
 pub(crate) mod similar_names;
+mod site_problems;
 pub mod subscribers;
 mod target;
 pub mod upkeep;

@@ -9,6 +9,7 @@ use rollcall_api_types::configurations::ListenerState;
 use rollcall_api_types::naming::{
     Overview, OverviewCounts, OverviewQuery, Problem, ProblemDetail, ProblemKind,
 };
+use rollcall_api_types::sites::SiteReader;
 use rollcall_api_types::{ApiError, Name, Time};
 use rollcall_consensus::Role;
 use rollcall_core::registry::{Record, RecordKey, RowCounts, ServiceStatus};
@@ -29,7 +30,7 @@ use crate::naming::overrides::Overrides;
 use crate::naming::overview_scans::{LocalClients, SharedData};
 use crate::naming::rights::shows_all;
 use crate::naming::series::{self, MINUTES, Minute};
-use crate::naming::{dismissal, dubbo, fallback_notes, names, pollers, rows};
+use crate::naming::{dismissal, dubbo, fallback_notes, names, pollers, rows, site_problems};
 use crate::problems::lockouts::{self, Lockout};
 use crate::problems::ranking::fold;
 use crate::sender::Sender;
@@ -89,6 +90,8 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         let refused = parts.answers.iter().flat_map(|(_, part)| &part.lockouts);
         problems.extend(lockouts::problems(refused));
         problems.extend(of_bridge(parts.answers.iter().map(|(_, part)| part.bridge)));
+        let readers = parts.answers.iter().flat_map(|(_, part)| &part.site_readers);
+        problems.extend(site_problems::readers(readers, &within));
     }
     // Each reader of configurations meets this one.
     let awaits_import = app.configurations().check_imported().is_err();
@@ -100,7 +103,8 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         since: Some(since),
         ..Problem::new(ProblemKind::RolloutPaused)
     }));
-    problems.extend(fallback_notes::links(app.executor(), &sender.scope, &within));
+    problems.extend(fallback_notes::links(app, &sender.scope, &within));
+    problems.extend(site_problems::unknown(app, &sender.scope, &within));
     let mut counted = pollers::Counted::default();
     for (_, part) in &parts.answers {
         counts.clients += part.clients.n_clients;
@@ -286,6 +290,9 @@ pub(crate) struct OverviewPart {
     /// Members before 0.6.0 neither send nor read them.
     #[serde(default)]
     lockouts: Vec<Lockout>,
+    /// The nodes of other sites that poll this member.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    site_readers: Vec<SiteReader>,
 }
 
 impl OverviewPart {
@@ -321,6 +328,7 @@ impl Question for OverviewHere {
             |key: &ConfigurationKey| self.within.has_namespace(key.namespace()) && scope.shows(key);
         let mut further_problems = app.refused_queries().problems(is_wanted, app.executor().now());
         further_problems.extend(app.users().expiring_tokens.notes(app.executor()));
+        further_problems.extend(site_problems::unreachable(app));
         further_problems.append(&mut clients.notes);
         OverviewPart {
             clients,
@@ -330,6 +338,7 @@ impl Question for OverviewHere {
             } else {
                 Vec::new()
             },
+            site_readers: app.site_polls().readers(),
             minutes: app.series().newest(self.n_minutes),
             has_unconfirmed_lists: unconfirmed_since.is_some(),
             unconfirmed_since,

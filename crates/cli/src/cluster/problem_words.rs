@@ -85,6 +85,12 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::AwaitsImport => AWAITS_IMPORT.into(),
         Kind::BridgeFailing => BRIDGE_FAILING.into(),
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
+        Kind::SiteUnreachable => format!("{node} cannot read a site{aside}"),
+        Kind::SiteUnknown => format!(
+            "no site provides {message}, a source of {}",
+            counted(count, "fallback rule")
+        ),
+        Kind::ReadBySites => format!("another site reads {message}"),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
@@ -175,6 +181,9 @@ fn advice(problem: &Problem) -> String {
         }
         Kind::AwaitsImport => "See `rollcall config import` and `rollcall config complete`".into(),
         Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
+        Kind::SiteUnreachable => "Stale lists are only the last resort, and missing ones add nothing. See `rollcall sites list`".into(),
+        Kind::SiteUnknown => "It adds nothing; backups have rules, but no sites. Run `rollcall sites set`, or see `rollcall fallbacks list -A`".into(),
+        Kind::ReadBySites => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
         Kind::NoHealthyInstance | Kind::KeptList => advice_on_instances(problem, &subject),
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),

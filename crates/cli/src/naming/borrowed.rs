@@ -1,10 +1,12 @@
 //! What `instances`, `why` and the changes of instances say about fallbacks.
 
 use rollcall_api_types::Name;
-use rollcall_api_types::fallbacks::Fallback;
+use rollcall_api_types::fallbacks::{Fallback, FallbackSource};
 use rollcall_api_types::naming::{
-    BorrowedInstance, BorrowedShare, InstancesQuery, ListBorrowedInstances, ServiceFallback,
+    BorrowedInstance, BorrowedShare, InstancesQuery, ListBorrowedInstances, RemoteSource, ServiceFallback,
+    SourceSite,
 };
+use rollcall_api_types::sites::SiteState;
 
 use super::selection::short_name;
 use crate::connection::Refusal;
@@ -34,8 +36,41 @@ pub(super) async fn instances(
 }
 
 /// A source as `fallbacks set` takes it.
-pub(super) fn place(source: &Name) -> String {
-    format!("{}/{}", source.namespace, source.group)
+fn place(source: &Name) -> FallbackSource {
+    FallbackSource {
+        namespace: source.namespace.clone(),
+        group: Some(source.group.clone()),
+    }
+}
+
+/// The source of borrowed instances, with its state unless that is current.
+pub(super) fn origin(source: &Name, site: Option<&SourceSite>) -> String {
+    match site.filter(|site| site.state != SiteState::Current) {
+        Some(site) => format!("{} ({})", place(source), site.state),
+        None => place(source).to_string(),
+    }
+}
+
+/// What keeps a remote source from lending.
+fn obstacles(remote: &RemoteSource) -> Vec<String> {
+    let source = place(&remote.source);
+    let site = &remote.site.name;
+    let state = match remote.site.state {
+        SiteState::Current => None,
+        SiteState::Stale => Some(format!(
+            "{source} is stale: this node cannot read the site {site}. Its addresses may be dead, so it lends only while callers would have nothing else to call. See `rollcall sites list`."
+        )),
+        SiteState::Missing => Some(format!(
+            "{source} is missing, and lends nothing: the site {site} is not set, or this node has not read it within 24 hours. See `rollcall sites list`."
+        )),
+    };
+    let quarantine = (!remote.quarantined.is_empty()).then(|| {
+        format!(
+            "A quarantine in this cluster hides {} of {source}. `rollcall enable` ends it.",
+            remote.quarantined.join(", ")
+        )
+    });
+    state.into_iter().chain(quarantine).collect()
 }
 
 /// What a rule does, to follow "the".
@@ -64,20 +99,26 @@ pub(crate) fn explanation(fallback: &ServiceFallback, n_usable: usize) -> Vec<St
         named.extend((n_more > 0).then(|| format!("and {n_more} more")));
         lines.push(format!(
             "Borrowed from {}: {}.",
-            place(&share.source),
+            origin(&share.source, share.site.as_ref()),
             named.join(", ")
         ));
     }
     if borrowed.is_empty() && !rule.sources.is_empty() && n_usable < rule.min_instances as usize {
         lines.push("No source has an instance to add. A source lends only its own usable instances.".into());
     }
+    lines.extend(fallback.remote.iter().flat_map(obstacles));
     lines
 }
 
 /// Tells an operator who takes instances out of service that the calls go on.
 pub(super) fn warning(fallback: &ServiceFallback) -> String {
-    let share =
-        |it: &BorrowedShare| format!("{} from {}", counted(it.instances, "instance"), place(&it.source));
+    let share = |it: &BorrowedShare| {
+        format!(
+            "{} from {}",
+            counted(it.instances, "instance"),
+            origin(&it.source, it.site.as_ref())
+        )
+    };
     let shares: Vec<_> = fallback.borrowed.iter().map(share).collect();
     let present = (!shares.is_empty()).then(|| format!(". Callers now get {}", shares.join(", ")));
     format!(

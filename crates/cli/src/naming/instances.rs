@@ -122,7 +122,7 @@ fn borrowed_row(instance: &BorrowedInstance) -> Vec<Cell> {
         cell(&instance.service.namespace),
         cell(short_name(&instance.service)),
         cell(join(&instance.ip, instance.port)),
-        cell(borrowed::place(&instance.source)),
+        cell(borrowed::origin(&instance.source, instance.site.as_ref())),
         cell(&instance.rule),
         cell(instance.weight),
         cell(&instance.cluster),
