@@ -1,11 +1,12 @@
 // The instances that the callers of a service get from other groups and namespaces.
 import type { ReactNode } from 'react';
-import { call } from '@/api/client';
+import { call, type Schema } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { addressParam } from '@/features/instances/instance';
 import { instanceMessages } from '@/features/instances/messages';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort } from '@/text/address';
+import { StateBadge } from '@/ui/Badge';
 import { ListTable } from '@/ui/ListTable';
 import { ServiceLink } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
@@ -14,7 +15,19 @@ import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { fallbackMessages } from './messages';
-import { type ServiceProps, useFallbackRule } from './rules';
+import { placeOf, type ServiceProps, useFallbackRule } from './rules';
+
+/** A service at another site has no page in this console. */
+function Source({ instance: { source, site } }: { instance: Schema['BorrowedInstance'] }): ReactNode {
+  const t = useMessages(fallbackMessages);
+  if (!site) return <ServiceLink name={source} />;
+  return (
+    <>
+      <SafeText>{placeOf(source)}</SafeText>{' '}
+      {site.state === 'stale' && <StateBadge tone="warning">{t.stale}</StateBadge>}
+    </>
+  );
+}
 
 export function BorrowedInstances(props: ServiceProps): ReactNode {
   const t = useMessages(fallbackMessages);
@@ -43,7 +56,7 @@ export function BorrowedInstances(props: ServiceProps): ReactNode {
               </SafeText>
             ),
           },
-          { header: t.source, wrap: true, cell: (row) => <ServiceLink name={row.source} /> },
+          { header: t.source, wrap: true, cell: (row) => <Source instance={row} /> },
           { header: weight, width: 90, align: 'end', secondary: true, cell: (row) => row.weight },
           {
             header: common.cluster,

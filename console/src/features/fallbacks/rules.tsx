@@ -18,6 +18,12 @@ const MOST_RULES = 1_000;
 
 const labelOf = (rule: Schema['Fallback']): string => `${rule.namespace}/${rule.group ?? '*'}/${rule.service ?? '*'}`;
 
+/** `NAMESPACE[/GROUP][@SITE]`. Reports have the site in the namespace, as in `prod@west`. */
+export function placeOf(source: Schema['FallbackSource']): string {
+  const [namespace, site = source.site] = source.namespace.split('@');
+  return [namespace, source.group && `/${source.group}`, site && `@${site}`].join('');
+}
+
 /** Shares its request with the warnings of the service. */
 function useExplanation({ service, instances }: ServiceProps): Schema['ServiceExplanation'] | undefined {
   const { data } = useApi(call('GET', 'why', { query: { ...service, limit: 1 } }), scanOptions(service, instances));
@@ -30,14 +36,26 @@ export function useFallbackRule(props: ServiceProps): Schema['Fallback'] | undef
 
 export function FallbackRule(props: ServiceProps): ReactNode {
   const t = useMessages(fallbackMessages);
-  const rule = useFallbackRule(props);
-  if (!rule) return null;
-  const sources = rule.sources.map(({ namespace, group }) => (group ? `${namespace}/${group}` : namespace));
+  const fallback = useExplanation(props)?.fallback;
+  if (!fallback) return null;
+  const { rule, remote = [] } = fallback;
+  const obstacles = remote.flatMap(({ source, site, quarantined }) => [
+    ...(site.state === 'current' ? [] : [t.siteStates[site.state](placeOf(source))]),
+    ...(quarantined.length === 0 ? [] : [t.quarantined(placeOf(source), quarantined.join(', '))]),
+  ]);
+  const sources = rule.sources.map(placeOf);
   const text = sources.length > 0 ? t.sends(labelOf(rule), sources, rule.minInstances) : t.exempts(labelOf(rule));
   return (
-    <Banner tone="neutral">
-      <SafeText>{text}</SafeText>
-    </Banner>
+    <>
+      <Banner tone="neutral">
+        <SafeText>{text}</SafeText>
+      </Banner>
+      {obstacles.map((obstacle) => (
+        <Banner key={obstacle} tone="warning">
+          <SafeText>{obstacle}</SafeText>
+        </Banner>
+      ))}
+    </>
   );
 }
 
@@ -64,7 +82,9 @@ export function LendingRules({ namespace, group }: Omit<Schema['Name'], 'name'>)
   const t = useMessages(fallbackMessages);
   const { data } = useApi(call('GET', 'fallbacks', { query: { limit: MOST_RULES } }), { live: false });
   const rules = data?.items.filter((rule) =>
-    rule.sources.some((source) => source.namespace === namespace && (source.group ?? rule.group ?? group) === group),
+    rule.sources.some(
+      (source) => !source.site && source.namespace === namespace && (source.group ?? rule.group ?? group) === group,
+    ),
   );
   if (!rules?.length) return null;
   return (

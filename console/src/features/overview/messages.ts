@@ -33,6 +33,11 @@ export const overviewMessages = defineMessages({
       secretsDenied: (count: number) =>
         `has secrets for which ${plural(count, 'listener')} ${count === 1 ? 'lacks' : 'lack'} the permission`,
       secretsRefused: () => 'was refused because of its secrets, so a client may run without it',
+      siteUnreachable: () =>
+        'cannot read another site, whose instances are at most the last resort. See “rollcall sites list”',
+      siteUnknown: (count: number) =>
+        `No site provides a source of ${plural(count, 'fallback rule')}, so it adds nothing. Run “rollcall sites set”`,
+      readBySites: () => 'Another site reads this cluster. Its callers may use instances here without subscribing here',
       productionBorrows: () => 'is in production, and borrows instances. Its calls depend on the source',
       productionLinked: () =>
         'A fallback rule links production with an unmarked namespace. Mark both, or remove the rule',
@@ -159,6 +164,10 @@ export const overviewMessages = defineMessages({
       rolloutPaused: () => '的分批发布正在等待人工处理',
       secretsDenied: (count) => `含有机密，${formatNumber(count)} 个监听者无权获取`,
       secretsRefused: () => '因含有机密而被拒绝下发，客户端可能在缺少该配置的情况下运行',
+      siteUnreachable: () => '无法读取另一站点，其实例至多作为最后的兜底。参见“rollcall sites list”',
+      siteUnknown: (count) =>
+        `${formatNumber(count)} 条兜底规则的来源没有对应的站点，因此不提供实例。请运行“rollcall sites set”`,
+      readBySites: () => '另一站点正在读取本集群，其调用方可能使用此处的实例，但不计入订阅者',
       productionBorrows: () => '属于生产环境，正在借用实例，其调用依赖于来源',
       productionLinked: () => '兜底规则连接了生产命名空间和未标记的命名空间。请同时标记两者，或删除该规则',
       proxyHeaderRefused: () => '拒绝了一个连接。trusted_proxies 中的地址必须发送 PROXY 头，其他地址不得发送',
