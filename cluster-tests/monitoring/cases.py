@@ -46,6 +46,7 @@ QUEUES = ["rollcall_queue_overflows_total", "rollcall_beats_dropped_total", "rol
 LOSSES = ["rollcall_events_dropped_total", "rollcall_events_write_failures_total"]
 MEMBERS, DISABLED = "rollcall_members", "rollcall_webhooks_disabled"
 DROPPED = "rollcall_webhook_events_dropped_total"
+SITE_AGE = 'rollcall_site_age_seconds{site="west",namespace="prod"}'
 DAY = 86400
 
 CASES = [
@@ -118,6 +119,8 @@ CASES = [
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_refused_instances", 1),
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_held_instances", 1),
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_stuck_configurations", 1),
+    # Quiet: the site is back in time, and then slow.
+    Case("RollcallSiteUnreachable", 2, {SITE_AGE: "16+60x60"}, {SITE_AGE: "16 76 15x60"}),
     flag("RollcallWebhookFailing", 15, "rollcall_webhooks_failing", 1),
     # The leader changes meanwhile.
     Case(

@@ -1,4 +1,4 @@
-"""Two real nodes, and a Prometheus that scrapes them with the example settings. All on a loopback network of their own."""
+"""Two real nodes, a site that they read, and a Prometheus with the example settings. All on a loopback network of their own."""
 
 import contextlib
 import json
@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 PATIENCE = 90
+OPERATOR_TOKEN = "operator-token-of-the-tests"
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -46,11 +47,24 @@ class Prometheus:
         return [sample["metric"] for sample in self.get("query", {"query": query})["result"]]
 
 
+def set_site(node: str, site: str) -> bool:
+    """Only a node that reads a site has the metrics of sites."""
+    request = urllib.request.Request(
+        f"http://{node}/rollcall/v1/site?name=west",
+        data=json.dumps({"urls": [f"http://{site}"], "namespaces": ["public"]}).encode(),
+        headers={"Authorization": f"Bearer {OPERATOR_TOKEN}", "Content-Type": "application/json"},
+        method="PUT",
+    )
+    with OPENER.open(request, timeout=PATIENCE) as response:
+        return not json.load(response)["failedUrls"]
+
+
 @contextlib.contextmanager
 def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
     # The clusters of the library `cluster_tests` end at 127.254.
     network = f"127.255.{random.randrange(255)}"
     nodes = [f"{network}.{n}:8848" for n in (1, 2)]
+    site = f"{network}.3:8848"
     prometheus = Prometheus(f"{network}.9:9090")
     settings = (monitoring / "prometheus.yml").read_text().replace("15s", "500ms")
     settings = re.sub(r"targets: .*", f"targets: {json.dumps(nodes)}", settings)
@@ -61,7 +75,10 @@ def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
     subprocess.run([*request.split(), "-keyout", "key", "-out", "certificate"], cwd=work, check=True, capture_output=True)
     flags = ["--members", ",".join(nodes), "--memory-limit", "4GiB", "--dns-port", "0"]
     flags += ["--tls", "optional", "--tls-certificate", "certificate", "--tls-key", "key"]
+    (work / "token").write_text(OPERATOR_TOKEN)
+    flags += ["--operator-token-file", "token"]
     commands = [[program, "--bind", node.split(":")[0], "--advertise", node, *flags] for node in nodes]
+    commands.append([program, "--bind", site.split(":")[0], "--advertise", site, "--data-dir", "site"])
     commands.append(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb"])
     # By default Prometheus finds its targets only after 5 s.
     commands[-1] += [f"--web.listen-address={prometheus.address}", "--scrape.discovery-reload-interval=100ms"]
@@ -75,6 +92,8 @@ def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
             # A rate needs two samples.
             settled = "rollcall_ready * rollcall_replicated_has_leader == 1 and on (instance) rate(rollcall_peer_log_behind[1m])"
             eventually("two scraped nodes that serve", lambda: len(prometheus.query(settled)) == len(nodes))
+            eventually("a site", lambda: set_site(nodes[0], site))
+            eventually("the metrics of the site", lambda: prometheus.query("rollcall_site_age_seconds"))
         except AssertionError:
             print((work / "log").read_text())
             raise

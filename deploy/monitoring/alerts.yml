@@ -347,6 +347,19 @@ groups:
           summary: The bridge of {{ $labels.job }} leaves out or holds back changes of instances or configurations.
           action: Run `rollcall bridge status`, which names each and says what to do.
 
+  - name: rollcall-sites
+    rules:
+      # The delay leaves out a cold start of the site, which sends no lists for 55 s.
+      - alert: RollcallSiteUnreachable
+        expr: max by (job, instance, site) (rollcall_site_age_seconds) > 15
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not read the site {{ $labels.site }} for {{ $value | humanizeDuration }}."
+          action: >-
+            `rollcall sites list` has the last error. Check the link, the site and the token. Its instances are only the last
+            resort now, and are dropped after 24 hours.
+
   - name: rollcall-security
     rules:
       - alert: RollcallCertificateExpires
