@@ -7,6 +7,7 @@
 mod dns;
 mod files;
 mod rights;
+mod sites;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -59,6 +60,7 @@ pub const ENTRIES: &[(&str, Entry, &[&[u8]])] = &[
     ("backup_file", files::backup_file, files::BACKUPS),
     ("configuration_text", files::configuration_text, files::TEXTS),
     ("store_bytes", files::store_bytes, files::STORE_BYTES),
+    ("site_poll", sites::poll, sites::POLLS),
 ];
 
 /// Types of unary requests. The first byte of an input of [`request_json`] selects one.
