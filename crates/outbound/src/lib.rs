@@ -1,4 +1,4 @@
-//! HTTP requests that this program sends: to nodes, to an address server, and to the receivers of webhooks.
+//! HTTP requests that this program sends: to nodes, to an address server, to other sites, and to the receivers of webhooks.
 
 pub mod address_server;
 pub mod ask_members;
@@ -7,6 +7,7 @@ pub mod connect;
 mod error;
 pub mod http_client;
 pub mod nacos;
+pub mod site_client;
 pub mod trusted_authorities;
 pub mod webhook_client;
 

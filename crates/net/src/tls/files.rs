@@ -99,15 +99,18 @@ impl Pem {
                     )),
                 }
             });
+        Ok(Self::new(file, &text.map_err(|flaw| flaw.of(file))?))
+    }
+
+    /// `file` names the origin of the text in errors.
+    pub(super) fn new(file: &File, text: &str) -> Self {
         // The parser skips a section that is indented, or that follows a file without a last line break.
-        let text = text
-            .map_err(|flaw| flaw.of(file))?
-            .replace("----------BEGIN ", "-----\n-----BEGIN ");
+        let text = text.replace("----------BEGIN ", "-----\n-----BEGIN ");
         let lines: Vec<_> = text.lines().map(str::trim).collect();
-        Ok(Pem {
+        Pem {
             file: file.clone(),
             text: lines.join("\n"),
-        })
+        }
     }
 
     /// All certificates of the file: at least one, and none of them damaged.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rollcall_settings::tls::CommandTls;
+use rollcall_settings::tls::{CommandTls, File};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
@@ -16,7 +16,7 @@ use rustls::{
 };
 
 use super::certificate;
-use super::files::{Contents, TlsError};
+use super::files::{Contents, Pem, TlsError};
 use super::provider::PROVIDER;
 
 /// The methods that check the signature of a handshake. Both traits of verifiers have them.
@@ -203,4 +203,22 @@ pub fn command_config(tls: &CommandTls) -> Result<ClientConfig, TlsError> {
         .as_ref()
         .and_then(|identity| identity.cert.first().cloned());
     Servers::Named { roots, pinned, own }.config(identity, rustls::DEFAULT_VERSIONS)
+}
+
+/// The configuration of a client without a certificate that trusts only the CAs of a site, given as PEM.
+///
+/// # Errors
+/// The text has no usable certificate.
+pub fn authority_config(pem: &str) -> Result<ClientConfig, TlsError> {
+    let origin = File {
+        key: "ca",
+        path: "of --ca-file".to_owned(),
+    };
+    let authority = Pem::new(&origin, pem.trim_start_matches('\u{feff}'));
+    let servers = Servers::Named {
+        roots: authority.authorities()?,
+        pinned: authority.certificates()?,
+        own: None,
+    };
+    servers.config(None, rustls::DEFAULT_VERSIONS)
 }
