@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use rollcall_api_types::Time;
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::fallbacks;
+use rollcall_consensus::parts::sites::Site;
 use rollcall_core::{Millis, ServiceKey};
 use rollcall_dns::Responder;
 use rollcall_os::machine_load::Machine;
@@ -17,6 +18,7 @@ use rollcall_runtime::executor::Executor;
 use rollcall_settings::features::{AuditPlace, EventSettings, Rules, UserSettings};
 use rollcall_settings::keys::Setting;
 use rollcall_settings::webhooks::WebhookSettings;
+use smol_str::SmolStr;
 
 use crate::ai::index::AiIndex;
 use crate::audit::Audit;
@@ -38,6 +40,7 @@ use crate::review::stored_proposals::StoredProposals;
 use crate::rollouts::state::Rollouts;
 use crate::scans::Scans;
 use crate::serving_time::ServingTime;
+use crate::site_polls::state::SitePolls;
 use crate::store_map::StoreMap;
 use crate::webhooks::state::Webhooks;
 
@@ -81,6 +84,8 @@ struct Features {
     configurations: Arc<Configurations>,
     proposals: Arc<StoredProposals>,
     fallback_rows: StoreMap<fallbacks::Key, fallbacks::Rule>,
+    site_rows: StoreMap<SmolStr, Site>,
+    site_polls: Arc<SitePolls>,
     bridge: OnceLock<Arc<dyn NacosBridge>>,
     users: Users,
     audit: Audit,
@@ -134,6 +139,8 @@ impl Application {
             ai: AiIndex::new(configurations.clone(), sources),
             configurations,
             fallback_rows: StoreMap::default(),
+            site_rows: StoreMap::default(),
+            site_polls: SitePolls::new(&executor),
             proposals: StoredProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
@@ -311,6 +318,16 @@ impl Application {
     /// The fallback rules as the store has them.
     pub(crate) fn fallback_rows(&self) -> &StoreMap<fallbacks::Key, fallbacks::Rule> {
         &self.0.fallback_rows
+    }
+
+    /// The sites as the store has them.
+    pub(crate) fn site_rows(&self) -> &StoreMap<SmolStr, Site> {
+        &self.0.site_rows
+    }
+
+    /// The polls of and by other sites.
+    pub(crate) fn site_polls(&self) -> &SitePolls {
+        &self.0.site_polls
     }
 
     /// The proposals.

@@ -17,7 +17,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY_INTERVAL};
-use crate::{events, fallback_values, persistent_instances, review, rules, secrets, store_gate};
+use crate::{events, fallback_values, persistent_instances, review, rules, secrets, site_polls, store_gate};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -62,6 +62,13 @@ pub fn follow(
                                 Change::Secret(_) => {} // The vault has it already.
                                 Change::Users(change) => users.take(*change),
                                 Change::Fallback(change) => app.fallback_rows().set(change.key, change.now),
+                                Change::Site(change) => {
+                                    app.site_rows().set(change.name, change.now);
+                                    // Before the first complete copy, saved lists would seem to be of removed sites.
+                                    if until_caught_up.is_none() {
+                                        site_polls::follow_rows(&app);
+                                    }
+                                }
                                 Change::Rollout(change) => {
                                     app.rollouts().take(change);
                                     app.rollouts().trace_at(node, turn.now);
@@ -95,6 +102,7 @@ fn begin_anew(app: &Application, node: &Node) {
             Part::Configurations => app.configurations().begin_anew(),
             Part::Users => app.users().begin_anew(),
             Part::Fallbacks => app.fallback_rows().begin_anew(),
+            Part::Sites => app.site_rows().begin_anew(),
             Part::Rollouts => app.rollouts().rows.begin_anew(),
             Part::Proposals => app.proposals().begin_anew(),
             Part::ClosedProposals => {} // Together with the open ones.
@@ -115,6 +123,10 @@ fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
             Part::Fallbacks => {
                 app.fallback_rows().complete();
                 apply_fallbacks(app, node, turn);
+            }
+            Part::Sites => {
+                app.site_rows().complete();
+                site_polls::follow_rows(app);
             }
             Part::Rollouts => {
                 app.rollouts().rows.complete();

@@ -72,6 +72,10 @@ fn judge(app: &Application, keys: &KeyVerdict) -> (StoreGate, Vec<UnreadyReason>
     if !keys.admits(app.configurations().vault()) {
         reasons.push(UnreadyReason::MissingKey);
     }
+    // The lists of sites count as a part of what the store brings.
+    if app.site_polls().awaits_first_polls() {
+        reasons.push(UnreadyReason::LoadingStore);
+    }
     (gate, reasons)
 }
 

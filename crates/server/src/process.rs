@@ -12,6 +12,7 @@ use rollcall_app::follow_store;
 use rollcall_app::member_answers;
 use rollcall_app::naming::upkeep;
 use rollcall_app::operator_retention;
+use rollcall_app::site_polls;
 use rollcall_app::webhooks;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
@@ -54,7 +55,7 @@ use crate::started_line;
 
 /// Time for open connections to end after the clients were asked to move.
 const STOP_GRACE: Duration = Duration::from_secs(2);
-/// Longest time to write the last disk snapshot of ephemeral instances.
+/// Longest time to write the last disk snapshot of ephemeral instances, or the lists of sites.
 const LAST_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs the process until a signal asks it to end.
@@ -97,6 +98,9 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let exec = app.executor().clone();
     app.events().start().map_err(StartError::Thread)?;
     let mut replicated = ReplicatedStore::start(&config, &listed, &exec, app.store().clone(), app.peers())?;
+    if let Some(dir) = &config.data_dir {
+        site_polls::save_in(&app, file_names(&config, dir).site_lists());
+    }
     let (on_failure, initial_failure) = tokio::sync::oneshot::channel();
     let changes = follow_store::follow(app.clone(), app.store().changes(), on_failure);
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
@@ -151,6 +155,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         );
     }
     process.stop().await;
+    let _ = tokio::time::timeout(LAST_SNAPSHOT_TIMEOUT, site_polls::save(&app)).await;
     tokio::join!(
         replicated.stop(),
         app.audit().flush(),

@@ -85,6 +85,13 @@ impl<'a> FileNames<'a> {
         self.path(REPLICATED_STORE)
     }
 
+    /// The directory of the saved lists of other sites.
+    pub fn site_lists(&self) -> PathBuf {
+        self.dir
+            .join("sites")
+            .join(part_of_name(self.bound.ip(), self.bound.port()))
+    }
+
     /// The folder of the audit log.
     pub fn audit_log(&self) -> PathBuf {
         self.path(NamePattern {
