@@ -16,7 +16,7 @@ use crate::response::Response;
 /// Time between the starts of two successful polls.
 const POLL_INTERVAL: Millis = Millis::secs(1);
 /// Pause after all URLs have failed.
-const RETRY_PAUSE: Millis = Millis::secs(3);
+const RETRY_DELAY: Millis = Millis::secs(3);
 /// Time after which `more` fails a poll. Also the longest pause.
 const POLL_TIMEOUT: Millis = Millis::secs(60);
 /// Age at which lists become stale.
@@ -143,7 +143,7 @@ impl Reader {
                 if schedule.n_failures >= schedule.n_urls {
                     schedule.n_failures = 0;
                     schedule.has_polled = true;
-                    pause = pause.max(RETRY_PAUSE);
+                    pause = pause.max(RETRY_DELAY);
                 }
                 schedule.due = now + pause;
             }

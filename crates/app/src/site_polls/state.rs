@@ -20,7 +20,7 @@ use crate::sender::Sender;
 use crate::site_polls::source::{Source, SourceStatus};
 
 /// Longest time for which a starting node waits for its first polls.
-const START_WAIT: Millis = Millis::secs(10);
+const START_TIMEOUT: Millis = Millis::secs(10);
 /// How long a reader is remembered.
 const READER_TTL: Millis = Millis::secs(600);
 /// Largest number of remembered readers.
@@ -107,7 +107,7 @@ impl SitePolls {
     pub(crate) fn awaits_first_polls(&self) -> bool {
         self.began
             .get()
-            .is_some_and(|began| self.exec.now().mono.since(*began) < START_WAIT)
+            .is_some_and(|began| self.exec.now().mono.since(*began) < START_TIMEOUT)
             && self.all().iter().any(|source| !source.progress.lock().has_polled)
     }
 
