@@ -47,7 +47,8 @@ impl Response {
             serde_json::from_slice(body).map_err(|error| match body.trim_ascii_start().first() {
                 Some(b'<') => PollError::LoginPage(status),
                 _ if error.is_data() => PollError::Malformed("a field is missing, or has the wrong type"),
-                _ => PollError::Malformed("it is no complete JSON"),
+                _ if error.is_eof() => PollError::Malformed("its JSON has an unexpected EOF"),
+                _ => PollError::Malformed("it is not JSON"),
             })?;
         if response.cluster_id == context.cluster_id
             || response
