@@ -28,6 +28,7 @@ mod rollouts;
 mod run_cluster;
 mod secrets;
 mod session;
+mod sites;
 mod visibility;
 mod webhooks;
 mod write_only;

@@ -1,0 +1,23 @@
+//! Clusters that borrow instances from each other. East is the reader, and west the sender.
+
+#[cfg(feature = "extended")]
+mod access;
+#[cfg(feature = "extended")]
+mod fake_sender;
+#[cfg(feature = "extended")]
+mod limits;
+mod lists;
+#[cfg(feature = "extended")]
+mod manual;
+mod outages;
+mod pair;
+#[cfg(feature = "extended")]
+mod polls;
+#[cfg(feature = "all")]
+mod previous_release;
+mod refusals;
+#[cfg(feature = "extended")]
+mod reports;
+#[cfg(feature = "extended")]
+mod restarts;
+mod site;
