@@ -30,6 +30,9 @@ def before_call(_context, case, _arguments):
     # A bridge leads only to the node itself, which refuses it. A list in place of the object could name other hosts too.
     if case.path.endswith("/bridge") and isinstance(case.body, (dict, list)):
         case.body = (case.body if isinstance(case.body, dict) else {}) | {"nodes": [os.environ["RECEIVER"]]}
+    # The same for a site.
+    if case.path.endswith("/site") and isinstance(case.body, (dict, list)):
+        case.body = (case.body if isinstance(case.body, dict) else {}) | {"urls": [os.environ["RECEIVER"]]}
     # The same for the check URL in the plan of a rollout.
     for plan in case.body.values() if isinstance(case.body, dict) else []:
         if isinstance(plan, dict) and isinstance(plan.get("checkUrl"), str) and ":" in plan["checkUrl"]:

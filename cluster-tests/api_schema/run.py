@@ -39,6 +39,7 @@ def main():
     os.environ["no_proxy"] = "127.0.0.1"
     with tempfile.TemporaryDirectory() as directory, Path(directory, "log").open("w") as log:
         command = [sys.argv[1], "--port", "0", "--health-check-networks", NO_CHECKS, "--webhook-networks", "127.0.0.1"]
+        command += ["--orphan-gone=1s", "--orphan-unreachable=1s", "--orphan-slow-extra=0s"]  # Polls get lists after this time.
         with subprocess.Popen(command, cwd=directory, stdout=subprocess.PIPE, stderr=log, text=True) as node:
             try:
                 base = "http://" + json.loads(node.stdout.readline())["address"]

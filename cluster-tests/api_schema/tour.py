@@ -3,9 +3,12 @@
 The data stay for the random requests.
 """
 
+import json
 import sys
+import threading
 import time
 import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from hooks import KNOWN
 from schemathesis.specs.openapi import checks
@@ -97,6 +100,34 @@ def services(call):
     call("Search", q=KNOWN["name"])
 
 
+def sites(call):
+    """The other site sends the node's own lists under another id."""
+    deadline = time.monotonic() + 60
+    while not (lists := call("PollLists", {"digests": []})).get("buckets"):
+        if time.monotonic() > deadline:
+            sys.exit(f"PollLists: no buckets in {lists}")
+        time.sleep(0.1)
+    body = json.dumps(lists | {"clusterId": "west"}).encode()
+
+    class Sender(BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.send_response_only(200)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(body)
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Sender) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        call("SetSite", {"urls": [f"http://127.0.0.1:{server.server_port}"], "namespaces": ["public"]}, name="west")
+        call("SetFallback", {"sources": [{"namespace": "public", "site": "west"}]}, namespace="dev")
+        call("ListSites")
+        call("Why", namespace="dev", name=KNOWN["name"])
+        call("RemoveFallback", namespace="dev")
+        call("RemoveSite", name="west")
+        server.shutdown()
+
+
 def cluster(call):
     call("SetSwitch", {"value": "20000"}, name="pushCacheMillis")
     call("SetLogLevel", {"level": "info"})
@@ -166,7 +197,7 @@ def agents(call):
 
 def run(schema, base):
     tour = Tour(schema, base)
-    for area in (configurations, agents, services, cluster, users, review):
+    for area in (configurations, agents, services, sites, cluster, users, review):
         area(tour.call)
     webhooks(tour.call, base)
     rollouts(tour.call, base)

@@ -22,6 +22,7 @@ mod reading;
 mod replication;
 mod request_sizes;
 mod reviews;
+mod site_polls;
 mod sockets;
 mod specifications;
 mod subscriptions;

@@ -72,6 +72,8 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
         anyhow::Ok(serde_json::from_str::<Value>(&reply.text).unwrap_or_default())
     };
 
+    write("POST lists?namespace=public", json!({"digests": []}), 403).await?;
+
     let may = json!({"read": false, "write": true, "operate": false});
     for (call, name, body) in [
         ("POST service", "new", json!({})),

@@ -17,10 +17,11 @@ const REQUEST_TYPES: &str = include_str!("../../../../crates/wire/src/grpc/paylo
 /// The subjects of Nacos routes that are no configurations.
 const OTHER_SUBJECTS: [&str; 6] = ["service", "services", "namespace", "cluster", "users", "public"];
 /// Native calls that a writer of configurations may make, and that publish nothing unreviewed.
-const HARMLESS_CALLS: [&str; 11] = [
+const HARMLESS_CALLS: [&str; 12] = [
     "PUT configurations/baselines",
     "POST configuration/check",
     "POST configuration/take-over",
+    "POST lists",
     "POST proposal",
     "DELETE proposal",
     "POST proposal/approve",
