@@ -7,16 +7,25 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::tls_cluster::TlsCluster;
-use cluster_tests::{Instance, Service, eventually};
+use cluster_tests::{Cluster, Instance, Service, eventually};
+use reqwest::Method;
+use serde_json::json;
 
 use crate::monitoring::label_names;
 
-/// The metrics of a node that has a peer, TLS, a DNS port and a disk snapshot.
+/// The metrics of a node that has a peer, TLS, a DNS port, a site and a disk snapshot.
 async fn scrape() -> Result<String> {
     let nodes = TlsCluster::start(2, &[("--tls", "optional"), ("--dns-port", "8600")]).await?;
     let http = nodes.node(0).http();
     let instance = Instance::at("10.0.0.1", 80).patient();
     http.register(&Service::new("saved"), &instance).await?.ok()?;
+    let west = Cluster::start(1).await;
+    let site = json!({"urls": [west.node(0).http().base()], "namespaces": ["public"]});
+    eventually("a site", 6 * SOON, || async {
+        let request = http.request(Method::PUT, "/rollcall/v1/site?name=west");
+        http.send(request.json(&site)).await?.with_status(200)
+    })
+    .await;
     eventually("a disk snapshot", SOON, || {
         http.metric("rollcall_copy_age_seconds")
     })
