@@ -685,7 +685,8 @@ fn borrow_from_west(dns: &Fixture, ips: &[&str], freshness: Freshness) {
     };
     dns.run(|node, turn| {
         node.set_fallbacks(FallbackRules::new([rule]), turn);
-        node.update_remote(&RemoteNamespace::new("prod", "west"), vec![list], freshness, turn);
+        node.fallbacks
+            .update_remote(&RemoteNamespace::new("prod", "west"), vec![list], freshness, turn);
     });
 }
 
@@ -696,7 +697,12 @@ fn a_name_and_its_parent_exist_while_a_site_lends_the_service() {
     let endings: [fn(&Fixture); 3] = [
         |dns| borrow_from_west(dns, &["10.2.0.1"], Freshness::Missing),
         |dns| borrow_from_west(dns, &[], Freshness::Current),
-        |dns| dns.run(|node, turn| node.remove_remote(&RemoteNamespace::new("prod", "west"), turn)),
+        |dns| {
+            dns.run(|node, turn| {
+                node.fallbacks
+                    .remove_remote(&RemoteNamespace::new("prod", "west"), turn)
+            })
+        },
     ];
     for end in endings {
         for freshness in [Freshness::Current, Freshness::Stale] {

@@ -8,10 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use rollcall_core::events::{Author, Cause};
-use rollcall_core::{
-    ConfigurationKey, Freshness, Limits, Metrics, Millis, Now, Registry, RemoteList, RemoteNamespace,
-    ServiceKey,
-};
+use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
 use rollcall_distro::{Effect, Report, ServingSource, Stage};
 
 use crate::action::{Action, Actions};
@@ -424,24 +421,6 @@ impl Node {
         if former != rules {
             self.pushes.rules_changed(&former, &rules, turn);
         }
-    }
-
-    /// Sets some lists of a site's namespace and its freshness in one step, and pushes what that alters.
-    ///
-    /// Its other lists stay, also while it is missing. The instances are shared with the caller, not copied.
-    pub fn update_remote(
-        &self,
-        source: &RemoteNamespace,
-        lists: Vec<RemoteList>,
-        freshness: Freshness,
-        turn: &mut Turn<'_>,
-    ) {
-        self.fallbacks.update_remote(source, lists, freshness, turn);
-    }
-
-    /// Forgets the lists of a site's namespace, and pushes what that alters.
-    pub fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
-        self.fallbacks.remove_remote(source, turn);
     }
 
     /// Notes who has sent an admitted request over a connection. The rights of this caller decide about its pushes.

@@ -19,8 +19,8 @@ const POLL_INTERVAL: Millis = Millis::secs(1);
 const RETRY_DELAY: Millis = Millis::secs(3);
 /// Time after which `more` fails a poll. Also the longest pause.
 const POLL_TIMEOUT: Millis = Millis::secs(60);
-/// Age at which lists become stale.
-const STALE_AFTER: Millis = Millis::secs(15);
+/// Age at which lists become stale. The alert `RollcallSiteUnreachable` has the same.
+pub const STALE_AFTER: Millis = Millis::secs(15);
 /// Age at which lists become missing.
 const MISSING_AFTER: Millis = Millis::secs(24 * 3600);
 

@@ -6,7 +6,7 @@
 //! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
 //! | `overrides`, `instances`, `services`, `remote_sources`, `borrowed`, `lending` | lists and details, from the data of this node |
 //! | `registrations` | writes of clients over HTTP |
-//! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
+//! | `override_changes`, `instance_selection`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
 //! | `member_pages`, `subscribers`, `clients`, `busiest`, `graph`, `search`, `series`, `overview` | questions to all members |
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
@@ -27,6 +27,7 @@ pub(crate) mod filters;
 pub mod followed_values;
 pub mod graph;
 pub mod instance_changes;
+mod instance_selection;
 pub mod instances;
 pub mod lending;
 pub(crate) mod lost_services;

@@ -96,13 +96,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
     // Each reader of configurations meets this one.
     let awaits_import = app.configurations().check_imported().is_err();
     problems.extend(awaits_import.then(|| Problem::new(ProblemKind::AwaitsImport)));
-    let stalled = app.rollouts().stalled().into_iter();
-    let stalled = stalled.filter(|(key, _)| within.has_namespace(key.namespace()) && sender.scope.shows(key));
-    problems.extend(stalled.map(|(key, since)| Problem {
-        subject: Some(names::configuration_name(&key)),
-        since: Some(since),
-        ..Problem::new(ProblemKind::RolloutPaused)
-    }));
+    problems.extend(paused_rollouts(app, &sender.scope, &within));
     problems.extend(fallback_notes::links(app, &sender.scope, &within));
     problems.extend(site_problems::unknown(app, &sender.scope, &within));
     let mut counted = pollers::Counted::default();
@@ -123,6 +117,20 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         notes: fold(notes).0,
         series: (n_minutes > 0).then(|| series::merge(minutes, n_minutes, now.steady)),
         missing: parts.missing,
+    })
+}
+
+fn paused_rollouts(
+    app: &Application,
+    scope: &Scope,
+    within: &ServiceFilter,
+) -> impl Iterator<Item = Problem> {
+    let stalled = app.rollouts().stalled().into_iter();
+    let shown = stalled.filter(|(key, _)| within.has_namespace(key.namespace()) && scope.shows(key));
+    shown.map(|(key, since)| Problem {
+        subject: Some(names::configuration_name(&key)),
+        since: Some(since),
+        ..Problem::new(ProblemKind::RolloutPaused)
     })
 }
 

@@ -12,7 +12,7 @@ use crate::site_polls::shown_state;
 const NAMED_MAX: usize = 10;
 
 pub(super) fn is_remote(source: &ServiceKey) -> bool {
-    RemoteNamespace::parse(source.namespace()).is_some()
+    RemoteNamespace::is_qualified(source.namespace())
 }
 
 /// `None` for a local source.

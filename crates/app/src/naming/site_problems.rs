@@ -5,15 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_api_types::Time;
 use rollcall_api_types::naming::{Problem, ProblemKind};
 use rollcall_api_types::sites::SiteReader;
-use rollcall_core::{Millis, RemoteNamespace};
+use rollcall_core::RemoteNamespace;
 use rollcall_node::Subject;
 use rollcall_node::rights::Scope;
+use rollcall_sites::reader::STALE_AFTER;
 
 use crate::application::Application;
 use crate::naming::filters::ServiceFilter;
 
-/// Time without a successful poll from which a source is a problem. The alert `RollcallSiteUnreachable` has the same.
-const UNREAD_MAX: Millis = Millis::secs(15);
 /// Largest number of addresses, and of namespaces, that a note names.
 const NAMED_MAX: usize = 10;
 
@@ -21,7 +20,7 @@ const NAMED_MAX: usize = 10;
 pub(super) fn unreachable(app: &Application) -> Vec<Problem> {
     let exec = app.executor();
     let statuses = app.site_polls().statuses().into_iter();
-    let unread = statuses.filter(|status| status.unread_for >= UNREAD_MAX);
+    let unread = statuses.filter(|status| status.unread_for >= STALE_AFTER);
     let problems = unread.map(|status| {
         let error = status
             .lists

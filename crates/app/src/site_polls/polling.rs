@@ -116,7 +116,7 @@ async fn run_sources(app: Application) {
             old.task.abort();
             if new.is_none_or(|new| !Arc::ptr_eq(&new.data, &old.source.data)) {
                 app.executor()
-                    .with_node(|node, turn| node.remove_remote(name, turn));
+                    .with_node(|node, turn| node.fallbacks.remove_remote(name, turn));
                 polls.save_now.notify_one();
             }
             false
@@ -220,7 +220,7 @@ fn publish(app: &Application, source: &Source, lists: Vec<RemoteList>) {
         return;
     }
     app.executor()
-        .with_node(|node, turn| node.update_remote(&source.name, lists, freshness, turn));
+        .with_node(|node, turn| node.fallbacks.update_remote(&source.name, lists, freshness, turn));
     *source.data.freshness.lock() = Some(freshness);
     if former.is_none_or(|former| former == freshness) {
         return;

@@ -22,7 +22,7 @@ const LIMITS: ResponseLimits = ResponseLimits {
 };
 
 /// The URL as it is stored. No setting restricts it: only administrators set sites.
-pub(crate) fn check_url(_: &Application, text: &str) -> Result<String, ApiError> {
+pub(crate) fn check_url(text: &str) -> Result<String, ApiError> {
     normalize_url(text).map_err(|error| ApiError::invalid("urls", error))
 }
 

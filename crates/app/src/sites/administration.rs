@@ -41,7 +41,7 @@ pub async fn set(
             )
         })?,
         revision: 0,
-        urls: checks::distinct(&body.urls, |url| site_polls::check_url(app, url))?,
+        urls: checks::distinct(&body.urls, site_polls::check_url)?,
         namespaces: checks::distinct(&body.namespaces, checks::namespace)?,
         token: body.token.as_deref().map(|token| token.trim().to_owned()),
         ca: body.ca.clone(),

@@ -39,11 +39,27 @@ fn refused(problem: &Problem, reason: &str) -> String {
     format!("the cluster refuses {applications} because of {reason} ({clients})")
 }
 
+fn unknown_source(source: &str, n_rules: usize) -> String {
+    let rules = counted(n_rules, "fallback rule");
+    format!("no site provides {source}, a source of {rules}")
+}
+
+fn denied_secrets(name: &str) -> String {
+    format!(
+        "listeners lack the permission for the secrets in {name}, so they get no change, and no content at their next start"
+    )
+}
+
+fn borrowing_in_production(problem: &Problem, name: &str) -> String {
+    let namespace = problem.subject.as_ref().map_or("", |it| &it.namespace);
+    let sources = problem.message.as_deref().unwrap_or_default();
+    format!("{name} in the production namespace {namespace} borrows instances from {sources}")
+}
+
 /// What is wrong.
 pub(crate) fn finding(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or("a member");
     let name = problem.subject.as_ref().map(short_name).unwrap_or_default();
-    let namespace = problem.subject.as_ref().map_or("", |it| &it.namespace);
     let message = problem.message.as_deref().unwrap_or_default();
     let aside = problem.message.as_ref().map(|text| format!(" ({text})"));
     let aside = aside.unwrap_or_default();
@@ -74,9 +90,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::ProxyProtocolFailing => format!("{node} keeps refusing connections from {message}"),
         Kind::GrpcProxySuspected => format!("a proxy or an SDK seems to mix up gRPC calls to {node}{aside}"),
         Kind::GrpcProxyFailing => format!("a proxy balances single gRPC calls to {node}{aside}"),
-        Kind::ProductionBorrows => {
-            format!("{name} in the production namespace {namespace} borrows instances from {message}")
-        }
+        Kind::ProductionBorrows => borrowing_in_production(problem, &name),
         Kind::ProductionLinked => format!("the fallback rule {message} has only one end in production"),
         Kind::MemoryShort => format!("{node} is short of memory"),
         Kind::UnconfirmedLists => {
@@ -86,19 +100,14 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::BridgeFailing => BRIDGE_FAILING.into(),
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
         Kind::SiteUnreachable => format!("{node} cannot read a site{aside}"),
-        Kind::SiteUnknown => format!(
-            "no site provides {message}, a source of {}",
-            counted(count, "fallback rule")
-        ),
+        Kind::SiteUnknown => unknown_source(message, count),
         Kind::ReadBySites => format!("another site reads {message}"),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
         Kind::ListenersBehind => format!("listeners lack the current {name}"),
         Kind::RolloutPaused => format!("the rollout of {name} waits for a person"),
-        Kind::SecretsDenied => format!(
-            "listeners lack the permission for the secrets in {name}, so they get no change, and no content at their next start"
-        ),
+        Kind::SecretsDenied => denied_secrets(&name),
         Kind::SecretsRefused => format!("{name} was refused to {message} because of its secrets"),
         Kind::TokensRevoked => refused(problem, "revoked tokens"),
         Kind::TokenKeyUnknown => refused(problem, "tokens of an unknown key"),
@@ -156,9 +165,7 @@ fn advice(problem: &Problem) -> String {
         Kind::Store if names_its_node(problem) => "See `rollcall store`".into(),
         Kind::Store => "See `rollcall store` there".into(),
         Kind::DiskFailing => "A restart may lose its latest data. Check the disk; its log names the file".into(),
-        Kind::CertificateExpired => {
-            "They refuse new connections. Replace its files before any restart".into()
-        }
+        Kind::CertificateExpired => "They refuse new connections. Replace its files before any restart".into(),
         Kind::TlsFilesBroken => "It would not start again. See `rollcall settings` there".into(),
         Kind::UnlistedNodes => {
             "Their clients see other instances. Add them to the member lists, or stop them".into()

@@ -165,6 +165,23 @@ impl PartCommand for proposals::ClosedCommand {
     }
 }
 
+fn level_of_users(command: &users::Command) -> u8 {
+    match command {
+        users::Command::Add(_)
+        | users::Command::Remove(_)
+        | users::Command::Edit(..)
+        | users::Command::FirstAdministrator(_)
+        | users::Command::RotateKey(_)
+        | users::Command::Restore(_) => match command.is_about_providers() {
+            _ if command.grants_secrets() => 6,
+            true => 5,
+            false => 1,
+        },
+        users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
+        users::Command::Bind { .. } => 6,
+    }
+}
+
 // The matches here name each command, so that a new one does not compile until both questions are answered for it.
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
@@ -185,20 +202,7 @@ impl Command {
                 Plain::RuledBatch(..) | Plain::SetEnforcingRule(_) => 6,
                 Plain::Evict(_) => configurations::EVICTION_LEVEL,
             },
-            Command::Users(command) => match command {
-                users::Command::Add(_)
-                | users::Command::Remove(_)
-                | users::Command::Edit(..)
-                | users::Command::FirstAdministrator(_)
-                | users::Command::RotateKey(_)
-                | users::Command::Restore(_) => match command.is_about_providers() {
-                    _ if command.grants_secrets() => 6,
-                    true => 5,
-                    false => 1,
-                },
-                users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
-                users::Command::Bind { .. } => 6,
-            },
+            Command::Users(command) => level_of_users(command),
             Command::Webhooks(command) => match command {
                 webhooks::Command::Put { .. }
                 | webhooks::Command::Remove(_)

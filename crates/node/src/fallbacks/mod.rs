@@ -113,7 +113,10 @@ impl Fallbacks {
         self.n_rule_changes.load(Ordering::SeqCst) + self.remote.names_version()
     }
 
-    pub(crate) fn update_remote(
+    /// Sets some lists of a site's namespace and its freshness in one step, and pushes what that alters.
+    ///
+    /// Its other lists stay, also while it is missing. The instances are shared with the caller, not copied.
+    pub fn update_remote(
         &self,
         source: &RemoteNamespace,
         lists: Vec<RemoteList>,
@@ -126,7 +129,8 @@ impl Fallbacks {
         turn.changes.extend(changed);
     }
 
-    pub(crate) fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
+    /// Forgets the lists of a site's namespace, and pushes what that alters.
+    pub fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
         turn.changes.extend(self.remote.remove(source));
     }
 

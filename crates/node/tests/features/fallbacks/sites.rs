@@ -20,7 +20,7 @@ impl World {
     fn receive(&self, source: &str, lists: Vec<RemoteList>, freshness: Freshness) {
         let source = RemoteNamespace::parse(source).unwrap();
         self.alone
-            .call(|node, turn| node.update_remote(&source, lists, freshness, turn));
+            .call(|node, turn| node.fallbacks.update_remote(&source, lists, freshness, turn));
     }
 
     fn west_has(&self, ports: &[u16]) {
@@ -32,8 +32,10 @@ impl World {
     }
 
     fn remove_west(&self) {
-        self.alone
-            .call(|node, turn| node.remove_remote(&RemoteNamespace::new("prod", "west"), turn));
+        self.alone.call(|node, turn| {
+            node.fallbacks
+                .remove_remote(&RemoteNamespace::new("prod", "west"), turn)
+        });
     }
 
     fn n_names(&self, namespace: &str) -> usize {

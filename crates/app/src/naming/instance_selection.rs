@@ -1,0 +1,161 @@
+//! Finds the instances that a request for a change names.
+
+use std::collections::BTreeSet;
+
+use rollcall_api_types::ApiError;
+use rollcall_api_types::naming::{InstanceKey, InstanceSelector, ServiceSelector};
+use rollcall_core::model::service_key::DEFAULT_CLUSTER;
+use rollcall_core::{RowKey, ServiceKey};
+use rollcall_node::Node;
+
+use crate::naming::filters::{IpFilter, ServiceFilter};
+use crate::naming::{borrowed, names, remote_sources, rows};
+use crate::sender::Sender;
+
+/// Largest number of instances that one request changes.
+pub(super) const TOUCHED_MAX: usize = 10_000;
+
+pub(super) type Row = (ServiceKey, RowKey);
+
+/// The checked selection of a request.
+pub(super) struct Selection {
+    services: ServiceFilter,
+    ip: IpFilter,
+    port: Option<u16>,
+    cluster: Option<String>,
+    /// The instances in the body; empty for all.
+    named: BTreeSet<Row>,
+}
+
+impl Selection {
+    pub(super) fn read(selector: &InstanceSelector, named: &[InstanceKey]) -> Result<Self, ApiError> {
+        let ip = IpFilter::read(selector.ip.as_deref())?;
+        if ip.is_any() && named.is_empty() {
+            return Err(ApiError::invalid(
+                "ip",
+                "it is required, unless the body has instances",
+            ));
+        }
+        if !ip.is_any() && ip.one().is_none() {
+            return Err(ApiError::invalid(
+                "ip",
+                "want one address; to change a network, name its instances",
+            ));
+        }
+        let row = |key: &InstanceKey| {
+            let row = RowKey {
+                ip: names::ip(&key.ip)?.into(),
+                port: key.port,
+                cluster: names::cluster(&key.cluster)?.into(),
+            };
+            Ok((names::service_key(&key.service)?, row))
+        };
+        let named = named.iter().map(row).collect::<Result<_, ApiError>>();
+        Ok(Selection {
+            services: ServiceFilter::read(&selector.services)?,
+            ip,
+            port: selector.port,
+            cluster: selector
+                .cluster
+                .as_deref()
+                .map(names::cluster)
+                .transpose()?
+                .map(str::to_owned),
+            named: named.map_err(|error| ApiError::invalid("instances", error))?,
+        })
+    }
+
+    fn has(&self, ip: &str, port: u16, cluster: &str) -> bool {
+        self.ip.has(ip)
+            && self.port.is_none_or(|own| own == port)
+            && self.cluster.as_ref().is_none_or(|own| own == cluster)
+    }
+
+    fn has_row(&self, sender: &Sender, key: &Row) -> bool {
+        let (service, row) = key;
+        self.services.has(service)
+            && sender.scope.shows(service)
+            && self.has(&row.ip, row.port, &row.cluster)
+            && (self.named.is_empty() || self.named.contains(key))
+    }
+
+    /// The instances of remote sources, under the name that borrows them. An address alone selects none.
+    pub(super) fn at_sites(&self, node: &Node, sender: &Sender) -> BTreeSet<Row> {
+        let selector = ServiceSelector {
+            namespace: self.services.namespace.clone(),
+            group: self.services.group.clone(),
+            name: self.services.name.clone(),
+        };
+        let mut services = borrowed::borrowers(node, &sender.scope, &selector);
+        services.extend(self.named.iter().map(|(service, _)| service.clone()));
+        let mut found = BTreeSet::new();
+        for service in services {
+            let rows = remote_sources::rows(node, &service).into_iter();
+            found.extend(
+                rows.map(|row| (service.clone(), row))
+                    .filter(|row| self.has_row(sender, row)),
+            );
+        }
+        found
+    }
+
+    /// The quarantines of services with a remote source. They must be able to end while the site does not list the instance.
+    pub(super) fn quarantined_at_sites(
+        &self,
+        node: &Node,
+        sender: &Sender,
+        registered: &[Row],
+    ) -> BTreeSet<Row> {
+        let addresses = BTreeSet::from_iter(
+            registered
+                .iter()
+                .map(|(service, row)| (service.clone(), row.ip.clone(), row.port)),
+        );
+        let mut quarantines = node.records.quarantines();
+        // A quarantine of all clusters ends with any row at its address, and must not count twice.
+        quarantines.retain(|(service, hidden, _)| {
+            hidden.cluster.is_some()
+                || !addresses.contains(&(service.clone(), hidden.ip.clone(), hidden.port))
+        });
+        let rows = quarantines.into_iter().map(|(service, hidden, _)| {
+            let cluster = hidden.cluster.as_deref().or(self.cluster.as_deref());
+            let row = RowKey {
+                ip: hidden.ip.clone(),
+                port: hidden.port,
+                cluster: cluster.unwrap_or(DEFAULT_CLUSTER).into(),
+            };
+            (service, row)
+        });
+        rows.filter(|row| self.has_row(sender, row))
+            .filter(|(service, _)| !remote_sources::of(node, service).is_empty())
+            .collect()
+    }
+
+    /// The rows that exist and that the sender may see, sorted.
+    pub(super) fn registered(&self, node: &Node, sender: &Sender) -> Vec<Row> {
+        let registry = node.registry();
+        if !self.named.is_empty() {
+            let exists = |(service, row): &&Row| {
+                registry
+                    .service(service)
+                    .is_some_and(|service| service.details(row).is_some())
+            };
+            return self
+                .named
+                .iter()
+                .filter(|row| self.has_row(sender, row))
+                .filter(exists)
+                .cloned()
+                .collect();
+        }
+        let mut found = Vec::new();
+        for service in self.services.walk_at(node, &sender.scope, "", &self.ip) {
+            rows::each(&service, |instance, _| {
+                if found.len() <= TOUCHED_MAX && self.has(&instance.ip, instance.port, &instance.cluster) {
+                    found.push((service.key.clone(), instance.row_key()));
+                }
+            });
+        }
+        found
+    }
+}
