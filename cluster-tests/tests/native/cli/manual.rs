@@ -70,7 +70,7 @@ async fn run_examples(document: &str, cluster: &Cluster) -> Result<usize> {
 }
 
 /// Runs each line that begins with `$`, and compares its output with the lines below it. Returns the number of commands.
-pub(super) async fn run_session(shell: &Shell, session: &str) -> Result<usize> {
+pub(crate) async fn run_session(shell: &Shell, session: &str) -> Result<usize> {
     let text = format!("\n{session}");
     let mut jobs: Vec<Job> = Vec::new();
     for example in text.split("\n$ ").skip(1) {
