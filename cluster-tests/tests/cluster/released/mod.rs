@@ -9,6 +9,7 @@ mod level_8;
 mod native_api;
 #[cfg(feature = "all")]
 mod rolling_upgrade;
+mod sites;
 mod stored_data;
 mod surface;
 

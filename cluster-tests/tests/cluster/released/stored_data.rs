@@ -45,11 +45,21 @@ pub(super) fn unpack(data_dir: &Path, node: &Node) -> Result<()> {
         std::io::copy(&mut entry, &mut bytes)?;
         if name.starts_with("ephemeral-") {
             as_if_just_written(&mut bytes, name.ends_with(".changes"))?;
+        } else if name.starts_with("sites/") {
+            as_if_just_polled(&mut bytes)?;
         }
         let path = node.dir().join("data").join(name);
         fs::create_dir_all(path.parent().context("no folder")?)?;
         fs::write(path, bytes)?;
     }
+    Ok(())
+}
+
+/// The saved lists of a site count for a day only. Their header has the time of the last poll, and its complement.
+fn as_if_just_polled(file: &mut [u8]) -> Result<()> {
+    let now = u64::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_millis())?;
+    file[8..16].copy_from_slice(&now.to_le_bytes());
+    file[16..24].copy_from_slice(&(!now).to_le_bytes());
     Ok(())
 }
 

@@ -4,7 +4,7 @@
 
 PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
 and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip`, `client.rs`
-and the folders `guarded` and `level_8` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
+and the folders `guarded`, `level_8` and `sites` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
 
 import sys
@@ -21,6 +21,7 @@ from level_8 import fill_level_8, has_level_8, list_members
 from library import library_check
 from neighbours import serve_all
 from node import HOST, Node
+from sites import fill_sites
 from surface import native_api, surface
 
 
@@ -53,6 +54,14 @@ def record_level_8(program: Path, home: Path, folder: Path) -> None:
     record_guarded(program, home, folder, fill_level_8, "--member-file", str(members), "--history-size", "64KiB", *without_logs)
 
 
+def record_sites(program: Path, home: Path, folder: Path) -> None:
+    home.mkdir()
+    folder.mkdir(exist_ok=True)
+    node = Node(program, home)
+    fill_sites(node, folder / "backup.jsonl")
+    archive_data(node, folder / "data_dir.zip")
+
+
 def main(program: Path, sources: Path, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "library.rs").write_text(library_check(sources / "cluster-tests/src"), encoding="utf-8")
@@ -79,6 +88,8 @@ def main(program: Path, sources: Path, folder: Path) -> None:
             record_guarded(program, Path(name) / "guarded", folder / "guarded", fill_guarded)
         if has_level_8(node):
             record_level_8(program, Path(name) / "level_8", folder / "level_8")
+        if node.has_command("sites"):
+            record_sites(program, Path(name) / "sites", folder / "sites")
 
 
 if __name__ == "__main__":
