@@ -44,7 +44,7 @@ async fn data_dir_keeps_site_and_lists(release: &str) -> Result<()> {
 }
 
 async fn backup_keeps_rule(release: &str) -> Result<()> {
-    let cluster = Cluster::start(1).await;
+    let cluster = Cluster::builder(1).flag("--auth", "on").start().await;
     let backup = recorded(release, "sites/backup.jsonl");
     let restored = rollcall_with(
         cluster.node(0),

@@ -25,7 +25,8 @@ def fill_sites(node: Node, backup: Path) -> None:
     """Kills the node at the end."""
 
     def set_site(name: str) -> bool:
-        return bool(node.native("PUT", f"site?name={name}", urls=[WEST], namespaces=["public"], token=TOKEN, allowOpenAccess=True))
+        path = f"site?name={name}"
+        return bool(node.native("PUT", path, urls=[WEST], namespaces=["public"], token=TOKEN, allowOpenAccess=True))
 
     def has_read_orders() -> bool:
         # Each registration also counts as a heartbeat.
