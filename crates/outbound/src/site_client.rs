@@ -37,6 +37,7 @@ const MAX_URL: usize = 512;
 
 type Lookup = BoxFuture<'static, Result<std::vec::IntoIter<SocketAddr>, SiteError>>;
 type Resolver = fn(Name) -> Lookup;
+type Connector = HttpsConnector<HttpConnector<ServiceFn<Resolver>>>;
 
 /// Why a site cannot be asked, or has not responded. No text has the token, or the credentials of a URL.
 #[derive(Debug, thiserror::Error)]
@@ -132,7 +133,8 @@ fn allowed(mut addresses: Vec<SocketAddr>) -> Result<Vec<SocketAddr>, SiteError>
 
 /// The client for one site.
 pub struct SiteClient {
-    client: Client<HttpsConnector<HttpConnector<ServiceFn<Resolver>>>, String>,
+    connector: Connector,
+    client: Client<Connector, String>,
     authorization: Option<HeaderValue>,
 }
 
@@ -148,10 +150,17 @@ impl SiteClient {
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();
+        let connector = connector.enable_http1().wrap_connector(tcp);
         Ok(SiteClient {
-            client: Client::builder(TokioExecutor::new()).build(connector.enable_http1().wrap_connector(tcp)),
+            client: new_pool(&connector),
+            connector,
             authorization: token.map(bearer).transpose()?,
         })
+    }
+
+    /// Closes the kept connections.
+    pub fn disconnect(&mut self) {
+        self.client = new_pool(&self.connector);
     }
 
     /// Posts JSON to a URL that begins with a result of [`normalize_url`].
@@ -202,6 +211,10 @@ impl SiteClient {
             body,
         })
     }
+}
+
+fn new_pool(connector: &Connector) -> Client<Connector, String> {
+    Client::builder(TokioExecutor::new()).build(connector.clone())
 }
 
 fn bearer(token: &str) -> Result<HeaderValue, SiteError> {

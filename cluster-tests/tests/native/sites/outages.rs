@@ -172,3 +172,29 @@ async fn status_names_a_node_that_cannot_read_and_a_client_that_moves_there_gets
     east.cluster.eventually_listed(&orders, &["10.2.0.1:81"]).await;
     Ok(())
 }
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn after_a_failed_poll_a_balancer_can_choose_another_node() -> Result<()> {
+    use tokio::net::{TcpListener, TcpStream};
+
+    let Pair { east, west, .. } = Pair::start().await?;
+    let cold = Site::start(with_grace(Cluster::builder(1), "10m")).await?;
+    let (choice, chosen) = tokio::sync::watch::channel(cold.node().http_address());
+    let balancer = TcpListener::bind("127.0.0.1:0").await?;
+    let url = format!("http://{}", balancer.local_addr()?);
+    tokio::spawn(async move {
+        while let Ok((mut reader, _)) = balancer.accept().await {
+            let target = *chosen.borrow();
+            tokio::spawn(async move {
+                tokio::io::copy_bidirectional(&mut reader, &mut TcpStream::connect(target).await?).await
+            });
+        }
+    });
+    east.set("west", super::site::reading(&url)).await?;
+    east.fails_to_poll("providers").await;
+    west.register("cart", AT_WEST).await?;
+    choice.send(west.node().http_address())?;
+    east.lists("cart", &[AT_WEST]).await;
+    Ok(())
+}

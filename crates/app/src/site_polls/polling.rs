@@ -137,7 +137,7 @@ async fn run_source(app: Application, source: Arc<Source>) {
         let lists = files::load(&app, &source).await;
         publish(&app, &source, lists);
     }
-    let requester = Requester::new(&app, &source.site, LIMITS).await;
+    let mut requester = Requester::new(&app, &source.site, LIMITS).await;
     reader
         .lock()
         .start(source.site.urls.len(), app.executor().now().mono);
@@ -161,6 +161,11 @@ async fn run_source(app: Application, source: Arc<Source>) {
         };
         let response = while_aging(&app, &source, exchange).await;
         take_response(&app, &source, url, response);
+        // Behind a load balancer, a kept connection would lead to the failing node again.
+        let has_failed = source.progress.lock().last_error.is_some();
+        if has_failed && let Ok(requester) = &mut requester {
+            requester.disconnect();
+        }
     }
 }
 

@@ -54,6 +54,10 @@ impl Requester {
         })
     }
 
+    pub(super) fn disconnect(&mut self) {
+        self.client.disconnect();
+    }
+
     pub(super) async fn send(
         &self,
         url: &str,
