@@ -79,7 +79,7 @@ fn refusal(status: u16, body: &[u8], context: &PollContext<'_>) -> PollError {
     let error = serde_json::from_slice::<ApiError>(body).ok();
     let Some(error) = error.filter(|error| error.code.status() == status) else {
         return match status {
-            300..400 => PollError::Redirect(status),
+            300..=399 => PollError::Redirect(status),
             401 | 403 | 407 if !body.starts_with(b"{") => PollError::LoginPage(status),
             429 | 500 | 502.. => PollError::Unavailable(status),
             _ => PollError::NotRollcall(status),

@@ -8,7 +8,7 @@ use rollcall_api_types::naming::{
 };
 use rollcall_api_types::{ApiError, ErrorCode, Name};
 use rollcall_core::registry::{Kind, Override, Publisher};
-use rollcall_core::{Instance, Metadata, RowKey, ServiceKey, limits};
+use rollcall_core::{Instance, Metadata, limits};
 use rollcall_node::{Node, NodeError, Turn};
 use rollcall_runtime::executor::Executor;
 
