@@ -88,7 +88,7 @@ async fn a_bad_response_is_a_failed_poll_and_removes_nothing() -> Result<()> {
             with(json!({"buckets": [{"index": 1024, "digest": "1", "services": []}]})),
             "bucket",
         ),
-        (truncated, "no complete JSON"),
+        (truncated, "unexpected EOF"),
     ] {
         west.respond(reply);
         east.fails_to_poll(reason).await;

@@ -17,7 +17,11 @@ use crate::webhooks::receiver::{Receiver, Response};
 
 /// The file of the only source.
 fn saved_file(site: &Site) -> Result<PathBuf> {
-    let mut files = Vec::from_iter(fs::read_dir(site.data_dir().join("sites"))?.flatten());
+    only_entry(only_entry(site.data_dir().join("sites"))?)
+}
+
+fn only_entry(directory: PathBuf) -> Result<PathBuf> {
+    let mut files = Vec::from_iter(fs::read_dir(directory)?.flatten());
     ensure!(files.len() == 1, "{files:?}");
     Ok(files.remove(0).path())
 }
