@@ -109,6 +109,8 @@ pub struct Site {
     pub urls: Vec<String>,
     /// The namespaces that are read.
     pub namespaces: Vec<String>,
+    /// Those that no fallback rule names, so that no caller gets their instances.
+    pub unused: Vec<String>,
     /// True when polls carry a token.
     pub has_token: bool,
     /// True when it has CAs of its own.

@@ -50,7 +50,7 @@ struct SiteArguments {
     /// name of the site in fallback rules, such as west
     name: String,
     /// its nodes or load balancers, each with http or https and its port
-    #[arg(required = true, value_name = "url")]
+    #[arg(required = true, value_name = "url", value_delimiter = ',')]
     urls: Vec<String>,
     /// id of a namespace at the site; repeat it for several
     #[arg(short, long, required = true, value_name = "id")]
@@ -89,7 +89,7 @@ async fn set(call: &Invocation, arguments: SiteArguments) -> Result<Outcome, Com
         urls: arguments.urls,
         namespaces: arguments.namespace,
         token: token.map_err(ClientError::from)?,
-        ca: ca.map_err(|error| CommandError::Usage(format!("--ca-file: {error}")))?,
+        ca: ca.map_err(|error| CommandError::Usage(format!("--ca-file wants a PEM file: {error}")))?,
         allow_open_access: arguments.allow_open_access,
     };
     let query = SiteQuery { name: arguments.name };
@@ -122,13 +122,14 @@ fn next_steps(site: &Site) -> Output {
     if site.lists.iter().any(|lists| lists.state != SiteState::Current) {
         lines.push("not every member has read it yet; they keep polling, see `rollcall sites list`".into());
     }
-    lines.push("callers get its instances only through a fallback rule. If you have none yet, run:".into());
-    lines.extend(
-        site.namespaces
-            .iter()
-            .map(|id| format!("  rollcall fallbacks set -n {id} --to {id}@{name}")),
-    );
-    Output::plain_lines(lines.into_iter())
+    Output::plain_lines(lines.into_iter().chain(missing_rules(site)))
+}
+
+fn missing_rules(site: &Site) -> impl Iterator<Item = String> {
+    site.unused.iter().map(|id| {
+        let source = format!("{id}@{}", site.name);
+        format!("no caller gets instances of {source} until a rule names it: rollcall fallbacks set -n {id} --to {source}")
+    })
 }
 
 fn listed(report: &SitesReport) -> Output {
@@ -139,6 +140,7 @@ fn listed(report: &SitesReport) -> Output {
         let urls = |site: &Site| format!("{} is read at {}", site.name, site.urls.join(" "));
         parts.push(states(&report.sites));
         parts.push(Output::plain_lines(report.sites.iter().map(urls)));
+        parts.push(Output::plain_lines(report.sites.iter().flat_map(missing_rules)));
     }
     if !report.readers.is_empty() {
         let row = |reader: &SiteReader| {

@@ -9,11 +9,11 @@ pub enum PollError {
     #[error("{0}")]
     Transport(String),
     #[error(
-        "the site needs a valid token (401: {0}); run `rollcall tokens add` there, and pass the token with --token-file"
+        "the site needs a valid token (401: {0}); pass one from `rollcall tokens add` there with --token-file, at each `sites set`"
     )]
     Unauthenticated(String),
     #[error(
-        "the token has no permission for the services of {0} (403); at the site, run `rollcall rights add ROLE '{0}:*:naming/*' r`"
+        "the token has no permission for the services of {0} (403); check that id, or at the site run `rollcall rights add ROLE '{0}:*:naming/*' r`"
     )]
     Forbidden(String),
     #[error("the site has no namespace {0} (404); check the id, or create the namespace there")]

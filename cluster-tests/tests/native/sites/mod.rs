@@ -9,6 +9,8 @@ mod limits;
 mod lists;
 #[cfg(feature = "extended")]
 mod manual;
+#[cfg(feature = "extended")]
+mod mistakes;
 mod outages;
 mod pair;
 #[cfg(feature = "extended")]

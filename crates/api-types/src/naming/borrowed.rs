@@ -35,6 +35,8 @@ pub struct RemoteSource {
     pub source: Name,
     /// Its site.
     pub site: SourceSite,
+    /// The number of its usable instances.
+    pub usable: usize,
     /// The first ten of its addresses that a quarantine in this cluster hides, as `ip:port`.
     pub quarantined: Vec<String>,
 }

@@ -104,8 +104,9 @@ pub(super) fn check_namespaces(
 fn mark_of(app: &Application, id: &str) -> Result<Option<bool>, ApiError> {
     let Some(remote) = RemoteNamespace::parse(id) else {
         if !app.namespaces().exists(id) {
-            let why = format!("there is no namespace {id}; `rollcall namespaces` lists and adds them");
-            return Err(ApiError::not_found(why));
+            let hint =
+                site_hint(app, id).unwrap_or_else(|| "`rollcall namespaces` lists and adds them".into());
+            return Err(ApiError::not_found(format!("there is no namespace {id}; {hint}")));
         }
         return Ok(Some(production_mark::is_set(app.executor(), id)));
     };
@@ -116,10 +117,20 @@ fn mark_of(app: &Application, id: &str) -> Result<Option<bool>, ApiError> {
             "the site {site} is not set with the namespace {namespace}, only with {}; run `rollcall sites set` with all of them",
             row.namespaces.join(", ")
         ))),
-        None => Err(ApiError::not_found(format!(
-            "there is no site {site}; `rollcall sites set` adds one"
-        ))),
+        None => {
+            let hint = site_hint(app, namespace).unwrap_or_else(|| "`rollcall sites set` adds one".into());
+            Err(ApiError::not_found(format!("there is no site {site}; {hint}")))
+        }
     }
+}
+
+/// The right spelling, if a site's name stands in the place of a namespace.
+fn site_hint(app: &Application, name: &str) -> Option<String> {
+    let site = app.site_rows().get(&name.into())?;
+    Some(format!(
+        "a source at the site {name} is written as {}@{name}",
+        site.namespaces.first()?
+    ))
 }
 
 #[cfg(test)]

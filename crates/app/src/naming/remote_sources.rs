@@ -36,7 +36,9 @@ pub(super) fn of(node: &Node, service: &ServiceKey) -> Vec<ServiceKey> {
 /// The same, with what keeps each from lending.
 pub(super) fn described(node: &Node, service: &ServiceKey) -> Vec<RemoteSource> {
     let describe = |source: ServiceKey| {
+        let view = node.fallbacks.sources().shown(&source);
         Some(RemoteSource {
+            usable: view.map_or(0, |view| view.instances().filter(|it| it.is_usable()).count()),
             source: names::name_of(&source),
             site: site_of(node, &source)?,
             quarantined: quarantined(node, service, &source),

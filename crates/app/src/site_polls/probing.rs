@@ -37,6 +37,7 @@ pub(crate) async fn probe(app: &Application, site: &Site) -> Result<Vec<FailedUr
             SiteError::Token => ApiError::invalid("token", error),
             _ => ApiError::new(ErrorCode::Invalid, error).at("ca"),
         })?;
+    check_not_member(app, &site.urls)?;
     let request = ListsRequest {
         probe: true,
         ..ListsRequest::default()
@@ -90,4 +91,21 @@ pub(crate) async fn probe(app: &Application, site: &Site) -> Result<Vec<FailedUr
     failed.sort_by(|a, b| a.url.cmp(&b.url));
     failed.dedup_by(|a, b| a.url == b.url);
     Ok(failed)
+}
+
+/// With logins, a member refuses the site's token before it says who it is.
+fn check_not_member(app: &Application, urls: &[String]) -> Result<(), ApiError> {
+    let exec = app.executor();
+    let members = exec.node().reports.members(exec.now());
+    let is_member = |url: &&String| {
+        let authority = url.split('/').nth(2);
+        members.iter().any(|member| authority == Some(&member.address))
+    };
+    match urls.iter().find(is_member) {
+        Some(url) => Err(ApiError::invalid(
+            "urls",
+            format_args!("{url}: {}", PollError::ThisCluster),
+        )),
+        None => Ok(()),
+    }
 }

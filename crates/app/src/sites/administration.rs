@@ -55,7 +55,7 @@ pub async fn set(
     let polls = report::first_polls(app, sender, name, &site).await;
     Ok(StoredSite {
         response: SiteChange {
-            site: report::shown(name, &site, &polls),
+            site: report::shown(app, name, &site, &polls),
             failed_urls,
             missing: polls.missing,
         },

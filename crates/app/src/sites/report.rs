@@ -6,6 +6,7 @@ use std::time::Duration;
 use rollcall_api_types::sites::{Site, SiteLists, SiteReader, SitesReport};
 use rollcall_api_types::{ApiError, ColdSort};
 use rollcall_consensus::parts::sites::Site as SiteRow;
+use rollcall_core::RemoteNamespace;
 use rollcall_node::rights::Scope;
 use rollcall_node::{MissingData, NodeError, Subject};
 use serde::{Deserialize, Serialize};
@@ -78,7 +79,10 @@ pub async fn list(app: &Application, sender: &Sender) -> Result<SitesReport, Api
     let polls = ask_all(app, sender, SitesHere {}).await;
     let rows = app.site_rows().all();
     Ok(SitesReport {
-        sites: rows.iter().map(|(name, row)| shown(name, row, &polls)).collect(),
+        sites: rows
+            .iter()
+            .map(|(name, row)| shown(app, name, row, &polls))
+            .collect(),
         readers: merged(polls.answers.into_iter().flat_map(|(_, member)| member.readers)),
         missing: polls.missing,
     })
@@ -117,17 +121,26 @@ impl MemberPolls {
 }
 
 /// A site as the native API shows it.
-pub(super) fn shown(name: &str, row: &SiteRow, polls: &Answers<MemberPolls>) -> Site {
+pub(super) fn shown(app: &Application, name: &str, row: &SiteRow, polls: &Answers<MemberPolls>) -> Site {
     let sources = polls.answers.iter().flat_map(|(_, member)| &member.sources);
     let mut lists: Vec<_> = sources
         .filter(|source| source.site == name)
         .map(|source| source.lists.clone())
         .collect();
     lists.cold_sort_by(|a, b| a.namespace.cmp(&b.namespace));
+    let rules = app.executor().node().fallbacks.rules();
+    let unused = row.namespaces.iter().filter(|id| {
+        let qualified = RemoteNamespace::new(id, name).to_string();
+        rules
+            .iter()
+            .flat_map(|rule| &rule.sources)
+            .all(|source| source.namespace != qualified)
+    });
     Site {
         name: name.to_owned(),
         urls: row.urls.clone(),
         namespaces: row.namespaces.iter().map(SmolStr::to_string).collect(),
+        unused: unused.map(SmolStr::to_string).collect(),
         has_token: row.token.is_some(),
         has_ca: row.ca.is_some(),
         lists,

@@ -110,7 +110,7 @@ pub(crate) fn explanation(fallback: &ServiceFallback, n_usable: usize) -> Vec<St
     lines
 }
 
-/// Tells an operator who takes instances out of service that the calls go on.
+/// Tells an operator who takes instances out of service where the calls go.
 pub(super) fn warning(fallback: &ServiceFallback) -> String {
     let share = |it: &BorrowedShare| {
         format!(
@@ -122,10 +122,26 @@ pub(super) fn warning(fallback: &ServiceFallback) -> String {
     let shares: Vec<_> = fallback.borrowed.iter().map(share).collect();
     let present = (!shares.is_empty()).then(|| format!(". Callers now get {}", shares.join(", ")));
     format!(
-        "warning: {} in namespace {}: the {}{}",
+        "warning: {} in namespace {}: the {}{}{}",
         short_name(&fallback.service),
         fallback.service.namespace,
         effect(&fallback.rule),
-        present.unwrap_or_default()
+        present.unwrap_or_default(),
+        remote_risks(fallback)
     )
+}
+
+/// Further sentences on the remote sources that may not take the calls.
+fn remote_risks(fallback: &ServiceFallback) -> String {
+    let risk = |remote: &RemoteSource| {
+        let source = origin(&remote.source, Some(&remote.site));
+        match remote.site.state {
+            _ if remote.usable == 0 => Some(format!(
+                ". But {source} has no usable instance, so callers may get an empty list, which Node, Go and Python clients ignore"
+            )),
+            SiteState::Current => None,
+            _ => Some(format!(". But the addresses of {source} may be dead")),
+        }
+    };
+    fallback.remote.iter().filter_map(risk).collect()
 }
