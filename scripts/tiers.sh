@@ -231,6 +231,7 @@ tier_sim() {
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-2000} deal mirror simulation random_runs::
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-20000} deal rollout simulation no_fault
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-20000} deal rollout simulation a_good_content
+  ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-2000} deal sites sim
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
   simulate node simulation --ignored
 }
