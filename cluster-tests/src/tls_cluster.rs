@@ -38,13 +38,7 @@ impl TlsCluster {
             .iter()
             .fold(builder, |builder, (name, value)| builder.flag(name, value))
             .launch();
-        let addresses: Vec<_> = cluster
-            .nodes()
-            .iter()
-            .map(|node| node.http_address().ip())
-            .collect();
-        authority.issue("node", &addresses)?;
-        cluster.nodes().iter().for_each(Node::start);
+        certify_and_start(&cluster, &authority)?;
         let flags = flags
             .into_iter()
             .map(|(name, value)| (name.into(), value.into()))
@@ -77,4 +71,16 @@ impl TlsCluster {
         let all: Vec<_> = arguments.iter().copied().chain(flags).collect();
         rollcall(self.node(i), &all).await
     }
+}
+
+/// Issues the certificate `node` for the addresses of nodes that were held back, and starts them.
+pub(crate) fn certify_and_start(cluster: &Cluster, authority: &Authority) -> Result<()> {
+    let addresses: Vec<_> = cluster
+        .nodes()
+        .iter()
+        .map(|node| node.http_address().ip())
+        .collect();
+    authority.issue("node", &addresses)?;
+    cluster.nodes().iter().for_each(Node::start);
+    Ok(())
 }

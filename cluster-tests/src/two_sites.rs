@@ -20,6 +20,7 @@ use crate::link_proxy::{LinkState, Proxy};
 use crate::model::Service;
 use crate::node::Node;
 use crate::sdk::SdkClient;
+use crate::tls_cluster::certify_and_start;
 use crate::users::TOKEN_FILE;
 use crate::wait::try_eventually;
 use crate::wall_clock::WallClock;
@@ -253,13 +254,7 @@ fn launch_with_tls(authority: &Authority) -> Result<Cluster> {
         .flag("--dns-port", DNS_PORT)
         .flag("--dns-roles", USER)
         .launch();
-    let addresses: Vec<_> = cluster
-        .nodes()
-        .iter()
-        .map(|node| node.http_address().ip())
-        .collect();
-    authority.issue("node", &addresses)?;
-    cluster.nodes().iter().for_each(Node::start);
+    certify_and_start(&cluster, authority)?;
     Ok(cluster)
 }
 
