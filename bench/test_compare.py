@@ -10,7 +10,7 @@ import pytest
 from compare import __main__ as main
 from compare import machine, servers, tables
 from compare.loads import NEW_NODES, OLD_NODES, STEPS, Figure, Kind, Load, loads
-from compare.results import Results, Spread, has_settled
+from compare.results import Results, Spread
 
 QUERY = Load("query", "", (Figure("query", Kind.RATE),))
 
@@ -24,34 +24,38 @@ def measured(**rates):
     return results
 
 
-def test_a_ratio_is_taken_round_by_round():
-    results = measured(Rollcall=[10, 50, 90], baseline=[20, 200, 90])
-    assert results.ratio(QUERY.figures[0], "Rollcall", "baseline") == Spread(0.5, 0.25, 1.0)
+def test_a_ratio_is_that_of_the_medians_with_the_range_of_the_rounds():
+    results = measured(Rollcall=[10, 50, 80], baseline=[20, 200, 80])
+    assert results.ratio(QUERY.figures[0], "Rollcall", "baseline") == Spread(50 / 80, 0.25, 1.0)
 
 
-def test_a_round_that_one_server_lacks_is_left_out_of_the_ratio():
+def test_a_round_that_one_server_lacks_is_left_out_of_the_range():
     results = measured(Rollcall=[10, 50, 7], baseline=[None, 100, 0])
-    assert results.ratio(QUERY.figures[0], "Rollcall", "baseline") == Spread(0.5, 0.5, 0.5)
+    assert results.ratio(QUERY.figures[0], "Rollcall", "baseline") == Spread(10 / 50, 0.5, 0.5)
+
+
+def test_there_is_no_ratio_to_a_server_that_mostly_served_nothing():
+    assert measured(Rollcall=[10, 50, 7], baseline=[0, 100, 0]).ratio(QUERY.figures[0], "Rollcall", "baseline") is None
 
 
 def test_the_tables_have_median_range_and_ratio():
     text = tables.report(measured(**{"Rollcall": [1000, 3000, 2000], "baseline": [4000] * 3, "a|b": [500] * 3}))
-    assert "| query | 2.0 (1.0 to 3.0) | 4.0 | 0.5 |" in text
+    assert "| query | 2.00 (1.00 to 3.00) | 4.00 | 0.500 |" in text
     assert "| ratio of rates | Rollcall / baseline | Rollcall / a\\|b |" in text
-    assert "| query | 0.50 (0.25 to 0.75) | 4.00 (2.00 to 6.00) |" in text
+    assert "| query | 0.500 (0.250 to 0.750) | 4.00 (2.00 to 6.00) |" in text
     assert "Failed" not in text
 
 
 def test_a_small_ratio_is_not_shown_as_zero():
-    assert "| query | 0.004 |" in tables.report(measured(Rollcall=[4], baseline=[1000]))
+    assert "| query | 0.00400 |" in tables.report(measured(Rollcall=[4], baseline=[1000]))
 
 
-def test_old_nodes_are_compared_with_new_ones_round_by_round():
+def test_old_nodes_are_compared_with_new_ones():
     results = Results(["Rollcall"])
     for figure, times in {NEW_NODES: [100, 200], OLD_NODES: [150, 220]}.items():
         for number, time in enumerate(times):
             results.add(Load("aged", "", (figure,)), "Rollcall", number, [{"server_cpu_us_per_op": time}])
-    assert "| 256 writers, all full | 1.30 (1.10 to 1.50) |" in tables.report(results)
+    assert "| 256 writers, all full | 1.23 (1.10 to 1.50) |" in tables.report(results)
 
 
 def test_failed_requests_are_named():
@@ -102,10 +106,9 @@ def test_a_server_that_fails_is_named(port, tmp_path):
         servers.running(servers.Server("other", "exit 3"), tmp_path).__enter__()
 
 
-def test_a_warm_up_lasts_while_the_server_gets_faster_but_not_for_ever():
-    rates = [10, 20, 19, 20, 30, 31, 28, 30]
-    assert [has_settled(rates[:n]) for n in range(9)] == [False] * 8 + [True]
-    assert [has_settled([2**run for run in range(n)]) for n in (19, 20)] == [False, True]
+def test_a_wrong_path_of_the_program_is_named(tmp_path):
+    with pytest.raises(servers.ServerError, match="rollcall does not run; ROLLCALL_BIN"):
+        servers.version_of(tmp_path / "rollcall")
 
 
 @pytest.mark.parametrize(("busy_for", "outcome"), [(0, (True, 5)), (30, (True, 35)), (1000, (False, 120))])
@@ -114,6 +117,17 @@ def test_a_load_waits_for_the_work_that_the_last_one_left(monkeypatch, busy_for,
     monkeypatch.setattr(machine.time, "sleep", slept.append)
     monkeypatch.setattr(machine, "busy_seconds", lambda: min(sum(slept), busy_for) + 0.2 * sum(slept))
     assert (machine.wait_until_idle(), sum(slept)) == outcome
+
+
+@pytest.mark.parametrize(("step", "server", "waited"), [("http", "warm", 45), ("query", "warm", 5), ("http", "fresh", 0)])
+def test_instances_that_expire_at_a_warm_server_do_not_slow_the_next_one_down(monkeypatch, step, server, waited):
+    slept = []
+    monkeypatch.setattr(machine.time, "sleep", slept.append)
+    monkeypatch.setattr(machine, "busy_seconds", lambda: min(max(sum(slept), 30), 40))
+    monkeypatch.setattr(main, "run_load", lambda *_: {"rows": [{}, {}]})
+    load = next(load for load in loads(1, 1, quick=True) if load.step == step)
+    main.measure(SimpleNamespace(staying={"warm": []}), load, servers.Server(server, ""), 1, Results([server]), sys.stdout)
+    assert sum(slept) == waited
 
 
 def test_nodes_that_form_no_cluster_fail_only_their_round(port, monkeypatch):

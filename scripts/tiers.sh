@@ -107,7 +107,7 @@ tier_unit() {
 
 test_scripts() {
   "$(venv pytest scripts/requirements/pytest.txt)/bin/python" -B -m pytest -q -p no:cacheprovider \
-    bench/test_compare.py scripts/test_*.py | sed -E 's/^([0-9]+ (passed|failed))/scripts: \1/'
+    bench/test_*.py scripts/test_*.py | sed -E 's/^([0-9]+ (passed|failed))/scripts: \1/'
 }
 
 tier_lint() {

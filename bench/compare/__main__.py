@@ -10,12 +10,13 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import Any, TextIO
 
-from . import machine, restart, servers, tables
+from . import machine, restart, servers, tables, warm
 from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
-from .results import Results, has_settled
+from .results import Results
 from .servers import JoinError, Server, ServerError
 
 PAGE = Path("docs/reference/performance.md")
@@ -92,27 +93,42 @@ def given(options: argparse.Namespace) -> list[Server]:
     ]
 
 
-def warm_up(options: argparse.Namespace, chosen: list[Load], stack: contextlib.ExitStack) -> None:
-    """Starts each given server for the whole run, and repeats each load until the server gets no faster."""
+def warm_up(options: argparse.Namespace, chosen: list[Load], results: Results, stack: contextlib.ExitStack) -> None:
+    """Starts each given server for the whole run. It gets small loads first, because the full ones overload a cold JVM."""
+    small = [load for load in loads(seconds=1, warmup=0, quick=True) if load.step in {each.step for each in chosen}]
     first = FIRST_WARM
     for server in given(options):
-        for load in filter(server.takes, chosen):
-            if server.name not in options.staying:
-                options.staying[server.name] = stack.enter_context(start(options, load, server, first))
-                first += load.nodes
-            rates: list[float] = []
-            with contextlib.suppress(subprocess.SubprocessError):
-                while not has_settled(rates):
-                    print(f"warm-up {len(rates) + 1}: {load.name}: {server.name}", file=sys.stderr)
-                    rates.append(sum(row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]))
+        full = list(filter(server.takes, chosen))
+        if not full:
+            continue
+        nodes = stack.enter_context(servers.cluster(server, full[0].nodes, options.scratch, first))
+        if server.forms_cluster:
+            servers.wait_until_replicating(len(nodes), first)
+        first += len(nodes)
+        options.staying[server.name] = servers.targets(nodes)
+        pids = [node.pid() for node in nodes]
+        run = partial(rates_of, options, server)
+        warm.repeat(f"{server.name}, small loads", pids, list(filter(server.takes, small)), run)
+        if not warm.repeat(server.name, pids, full, run):
+            results.failures.append(f"{server.name} is not warm after {warm.MOST_PASSES} passes; as root, a JVM needs fewer")
+        if not machine.wait_until_idle(any(load.leaves_instances for load in full)):
+            results.failures.append(f"the machine stayed busy after the warm-up of {server.name}")
+
+
+def rates_of(options: argparse.Namespace, server: Server, load: Load) -> list[float]:
+    """None of a load that fails, as it may at a cold server."""
+    try:
+        return [row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]]
+    except subprocess.SubprocessError:
+        return []
 
 
 @contextlib.contextmanager
-def start(options: argparse.Namespace, load: Load, server: Server, first: int = 0) -> Iterator[list[str]]:
+def start(options: argparse.Namespace, load: Load, server: Server) -> Iterator[list[str]]:
     """Runs fresh servers for a load, and yields the arguments by which `regload` finds them."""
-    with servers.running(server, options.scratch, load.nodes, first, load.settings) as target:
+    with servers.running(server, options.scratch, load.nodes, settings=load.settings) as target:
         if load.step == "cluster":
-            servers.wait_until_replicating(load.nodes, first)
+            servers.wait_until_replicating(load.nodes)
         yield target
 
 
@@ -133,8 +149,6 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
 
 def measure(options: argparse.Namespace, load: Load, server: Server, number: int, results: Results, raw: TextIO) -> None:
     print(f"round {number}: {load.name}: {server.name}", file=sys.stderr)
-    if options.staying and not machine.wait_until_idle():
-        results.fail(load, server.name, number, "the machine was busy before the load")
     try:
         result = run_load(options, load, server)
     except JoinError as error:
@@ -146,14 +160,17 @@ def measure(options: argparse.Namespace, load: Load, server: Server, number: int
     else:
         print(json.dumps(result | {"round": number}), file=raw, flush=True)
         results.add(load, server.name, number, result["rows"])
+    if server.name in options.staying and not machine.wait_until_idle(load.leaves_instances):
+        results.fail(load, server.name, number, "the machine stayed busy after the load")
 
 
-def method(rounds: int, seconds: float, quick: bool) -> str:
+def method(version: str, rounds: int, seconds: float, quick: bool) -> str:
     model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     return (
         f"Measured on {datetime.now(UTC).date()} on {os.cpu_count()} cores "
-        f"({model[1] if model else platform.machine()}) that load and server share.\n"
+        f"({model[1] if model else platform.machine()}) that load and server share, with {version}.\n"
         f"Each figure is the median of {rounds} round{'s' if rounds > 1 else ''}, with the range in brackets. "
+        "Ratios are those of the medians. "
         f"Queries and heartbeats run for {seconds:g} s.{' Other loads have a tenth of their size.' if quick else ''}\n\n"
     )
 
@@ -174,11 +191,12 @@ def main() -> int:
     seconds = options.seconds or (1 if options.quick else 4)
     steps = options.steps or DEFAULT_STEPS
     chosen = [load for load in loads(seconds, options.warmup or seconds / 4, options.quick) if load.step in steps]
+    version = servers.version_of(options.rollcall)
     compared = contenders(options)
     results = Results([server.name for server in compared])
     with (options.scratch / "bench.jsonl").open("w") as raw, contextlib.ExitStack() as stack:
         if options.warm:
-            warm_up(options, chosen, stack)
+            warm_up(options, chosen, results, stack)
         for number in range(1, rounds + 1):
             # Another server goes first in each round.
             first = (number - 1) % len(compared)
@@ -186,7 +204,7 @@ def main() -> int:
                 for server in compared[first:] + compared[:first]:
                     if server.takes(load):
                         measure(options, load, server, number, results, raw)
-    text = method(rounds, seconds, options.quick) + tables.report(results)
+    text = method(version, rounds, seconds, options.quick) + tables.report(results)
     print(text, end="")
     if options.docs:
         write_page(text)

@@ -44,6 +44,11 @@ class Load:
     def kinds(self) -> set[Kind]:
         return {figure.kind for figure in self.figures}
 
+    @property
+    def leaves_instances(self) -> bool:
+        """Instances of HTTP have no connection to end with."""
+        return self.arguments.startswith("http-")
+
 
 NEW_NODES = Figure("256 writers, new nodes", Kind.WRITES)
 """What the other figures of the step `aged` are compared with."""
@@ -122,12 +127,15 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         return Load("aged", arguments, (figure,), 3, tuple(settings.items()))
 
     def cluster() -> list[Load]:
-        # Each node must then list each service completely.
-        verified = f"--services {amount(2000)} --instances-per 10 --verify {amount(2000)}"
+        def verified(services: int) -> str:
+            """Each node must then list each service completely."""
+            return f"--services {amount(services)} --instances-per 10 --verify {amount(services)}"
+
+        # The slowest server must have all instances of HTTP before the first one expires.
         requests = (
-            f"http-register --conns 32 {verified}",
-            f"http-beat --conns 32 --services {amount(1000)} --instances-per 10 {timed}",
-            f"register --grpc --conns 50 {verified}",
+            f"http-register --conns 32 {verified(300)}",
+            f"http-beat --conns 32 --services {amount(300)} --instances-per 10 {timed}",
+            f"register --grpc --conns 50 {verified(2000)}",
         )
         rates = [
             Load("cluster", arguments, (figure,), nodes)

@@ -9,6 +9,8 @@ IDLE_CORES = 0.3
 # Nacos compares its replicas at this interval.
 WINDOW_SECONDS = 5
 MOST_WINDOWS = 24
+# After this time without a heartbeat, a server removes an instance.
+EXPIRY_SECONDS = 30
 
 
 def busy_seconds() -> float:
@@ -17,8 +19,10 @@ def busy_seconds() -> float:
     return (user + nice + system) / os.sysconf("SC_CLK_TCK")
 
 
-def wait_until_idle() -> bool:
-    """False if the machine stays busy."""
+def wait_until_idle(instances_are_left: bool = False) -> bool:
+    """False if the machine stays busy. A server seems idle until the instances that are left begin to expire."""
+    if instances_are_left:
+        time.sleep(EXPIRY_SECONDS)
     for _ in range(MOST_WINDOWS):
         before = busy_seconds()
         time.sleep(WINDOW_SECONDS)

@@ -49,12 +49,11 @@ class Results:
         return Spread.of(list(self._by_round(figure, server, name or figure.kind.value).values()))
 
     def ratio(self, figure: Figure, server: str, reference: str) -> Spread | None:
-        """Divides round by round, so that a slow minute of the machine cancels out."""
         ours, theirs = (self._by_round(figure, name, figure.kind.value) for name in (server, reference))
         return _ratio(ours, theirs)
 
     def growth(self, figure: Figure, reference: Figure, server: str, name: str) -> Spread | None:
-        """A field of a figure against that of another figure of the same server, round by round."""
+        """A field of a figure against that of another figure of the same server."""
         ours, theirs = (self._by_round(which, server, name) for which in (figure, reference))
         return _ratio(ours, theirs)
 
@@ -64,9 +63,8 @@ class Results:
 
 
 def _ratio(ours: dict[int, float], theirs: dict[int, float]) -> Spread | None:
-    return Spread.of([value / theirs[number] for number, value in ours.items() if theirs.get(number)])
-
-
-def has_settled(rates: list[float]) -> bool:
-    """True when none of the last three runs was over 5 % faster than all before them, and after twenty runs."""
-    return len(rates) >= 20 or (len(rates) > 3 and max(rates[-3:]) <= 1.05 * max(rates[:-3]))
+    """The ratio of the medians, so that it follows from the printed figures, with the range of the rounds' own ratios."""
+    rounds = [value / theirs[number] for number, value in ours.items() if theirs.get(number)]
+    if not rounds or not median(theirs.values()):
+        return None
+    return Spread(median(ours.values()) / median(theirs.values()), min(rounds), max(rounds))

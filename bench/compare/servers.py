@@ -65,6 +65,13 @@ def rollcall(name: str, program: Path, options: str = "") -> Server:
     return Server(name, command, frozenset(Kind), forms_cluster=True)
 
 
+def version_of(program: Path) -> str:
+    try:
+        return subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
+    except (OSError, subprocess.CalledProcessError) as error:
+        raise ServerError(f"{program} does not run; ROLLCALL_BIN must be the path of the program") from error
+
+
 def rollcall_with_logins(program: Path) -> Server:
     command = rollcall(WITH_LOGINS, program, "--auth on").command
     return Server(WITH_LOGINS, f"export ROLLCALL_ADMIN_PASSWORD={PASSWORD}; {command}", frozenset({Kind.RATE}))
@@ -191,11 +198,9 @@ def targets(nodes: Iterable[Process]) -> list[str]:
 
 
 @contextlib.contextmanager
-def running(
-    server: Server, scratch: Path, size: int = 1, first: int = 0, settings: Iterable[tuple[str, str]] = ()
-) -> Iterator[list[str]]:
+def running(server: Server, scratch: Path, size: int = 1, settings: Iterable[tuple[str, str]] = ()) -> Iterator[list[str]]:
     """Runs fresh servers, and yields the arguments by which `regload` finds them."""
-    with cluster(server, size, scratch, first, settings) as processes:
+    with cluster(server, size, scratch, settings=settings) as processes:
         token = ["--token", token_of_a_client(processes[0].port)] if server.name == WITH_LOGINS else []
         yield targets(processes) + token
 

@@ -12,10 +12,11 @@ Column = tuple[str, Callable[[Figure], str]]
 
 
 def report(results: Results) -> str:
-    """Each cell is the median of the rounds. The least and the greatest value follow in brackets."""
+    """Each cell is the median of the rounds, or the ratio of two medians. The least and the greatest value follow in brackets."""
     rates = results.figures(Kind.RATE)
     pushes = results.figures(Kind.PUSH)
     memory = results.figures(Kind.INSTANCE, Kind.CONNECTION)
+    filled = results.figures(Kind.INSTANCE)
     restarts, idle, storms, writes = (results.figures(kind) for kind in (Kind.RESTART, Kind.IDLE, Kind.STORM, Kind.WRITES))
 
     def values(figures: list[Figure], digits: int, unit: float = 1, name: str | None = None) -> list[Column]:
@@ -53,6 +54,8 @@ def report(results: Results) -> str:
         _table("lists that stay incomplete", clustered, values(clustered, 0, name="verify_bad")),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),
         _table("resident memory, bytes", memory, values(memory, 0)),
+        _table("resident memory of the empty node, MiB", filled, values(filled, 0, name="rss_before_mb")),
+        _table("the same with all instances", filled, values(filled, 0, name="rss_held_mb")),
         _table("a killed node starts again, s until it serves all", restarts, values(restarts, 2) + ratios(restarts)),
         _table("CPU time of a node, % of a core", idle, values(idle, 1) + ratios(idle)),
         _table("all return at once, s until each has every list", storms, values(storms, 1) + ratios(storms)),
@@ -69,8 +72,9 @@ def report(results: Results) -> str:
 def _cell(spread: Spread | None, digits: int, unit: float = 1) -> str:
     if spread is None:
         return "-"
-    if digits and 0 < spread.median / unit < 10 ** (1 - digits) / 2:
-        digits += 1  # A small figure would have only one digit, or none.
+    # With fewer than three digits, a ratio would not follow from its figures.
+    while digits and 0 < spread.median / unit < 10 ** (2 - digits):
+        digits += 1
     middle, least, most = (f"{value / unit:,.{digits}f}" for value in (spread.median, spread.least, spread.most))
     return middle if least == most else f"{middle} ({least} to {most})"
 
