@@ -1,5 +1,5 @@
 //! Many configurations, readers and listeners. Each test has a small size, and a large one for `scripts/test.sh soak`, which
-//! prints the figures for docs/reference/performance.md.
+//! prints the figures that bench/README.md names.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant as Clock};

@@ -1,4 +1,4 @@
-//! What a rollout costs with many listeners. Prints the figures for docs/reference/performance.md, and checks their medians.
+//! What a rollout costs with many listeners. Prints the figures for docs/use/rollouts.md, and checks their medians.
 
 use std::time::{Duration, Instant};
 

@@ -1,6 +1,6 @@
 //! Counts the instructions that a node needs for each frequent request, and compares them with `baseline.json`.
 //!
-//! `scripts/test.sh renew-instructions` writes the baseline anew. `docs/reference/performance.md` says what is counted.
+//! `scripts/test.sh renew-instructions` writes the baseline anew. `bench/README.md` says what is counted.
 
 mod callgrind;
 mod raw_clients;
