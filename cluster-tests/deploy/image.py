@@ -15,6 +15,13 @@ def is_small():
     assert len(packed) < SIZE_LIMIT
 
 
+def has_the_notices_of_its_packages():
+    listed = run("docker", "run", "--rm", "--entrypoint", "sh", "rollcall", "-c", "cd /usr/share/doc && ls */copyright")
+    packages = {path.removesuffix("/copyright") for path in listed.split()}
+    assert packages >= {"bash", "busybox", "curl", "netcat-openbsd", "libc6", "libgcc-s1", "libssl3", "libgnutls30"}, packages
+    assert not packages & {"dpkg", "perl-base"}, packages
+
+
 def names_its_commit():
     commit = run("git", "rev-parse", "--short=12", "HEAD").strip()
     version = run("docker", "run", "--rm", "rollcall", "--version")

@@ -36,6 +36,7 @@ def of_image():
         run("docker", "build", "--build-arg", "BUILD_BASE=next-version", "-t", "rollcall-next", ".")
         yield "the cluster is updated node by node, and back", cluster.is_updated_node_by_node
     yield "the image is small", image.is_small
+    yield "the image has the copyright notices of its own packages", image.has_the_notices_of_its_packages
     yield "the image has the public CAs", image.has_the_public_authorities
     yield "the image tells Docker how to treat it", image.tells_docker_how_to_treat_it
 

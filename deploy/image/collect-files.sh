@@ -9,11 +9,14 @@
 set -eu
 program=$1 authorities=$2 system=$3 root=$4/root home=$4/home
 umask 022
+# The names of what the image has of SYSTEM, one in each line.
+added=ca-certificates
 
 # add FILE TARGET: copies a program or a library, with all libraries that it needs
 add() {
   [ ! -e "$root$2" ] || return 0
   install -D "$1" "$root$2"
+  added=$(printf '%s\n' "$added" "${1##*/}")
   for needed in $(readelf --dynamic --program-headers "$1" |
     sed -n 's|.*(NEEDED).*\[\(.*\)\]|/usr/lib/\1|p; s|.*interpreter: \(.*\)\]|\1|p'); do
     add "$(in_system "lib/*-linux-gnu/${needed##*/}")" "$needed"
@@ -28,6 +31,15 @@ in_system() {
   echo "collect-files.sh: $system lacks $1" >&2
 }
 
+# is_unused PACKAGE: true if dpkg knows the files of this package of SYSTEM, and the image has none of them
+is_unused() {
+  for list in "$system/var/lib/dpkg/info/$1".list "$system/var/lib/dpkg/info/$1":*.list; do
+    [ -e "$list" ] || continue
+    sed 's|.*/||' "$list" | grep -qxF "$added" || return 0
+  done
+  return 1
+}
+
 add "$program" /usr/bin/rollcall
 # The health checks in compose files and manifests for Nacos need these. Some of them expect that sh is bash.
 for tool in bash busybox curl; do
@@ -40,6 +52,9 @@ for applet in awk cat cut echo egrep env false grep head hostname ls netstat ps 
   ln -s busybox "$root/usr/bin/$applet"
 done
 (cd "$system" && tar -ch usr/share/common-licenses usr/share/doc/*/copyright) | tar -x -C "$root"
+for notices in "$root"/usr/share/doc/*; do
+  ! is_unused "${notices##*/}" || rm -r "$notices"
+done
 
 mkdir -p "$root/etc/ssl/certs" "$root/home" "$home/nacos/conf" "$home/nacos/data"
 cat "$authorities"/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
