@@ -144,6 +144,16 @@ def test_a_given_cluster_takes_only_the_loads_of_three_nodes():
     assert taken == [("cluster", 3)] * 4
 
 
+@pytest.mark.parametrize(
+    ("arguments", "warns"),
+    [("push --cluster", True), ("cluster --server", True), ("cluster --cluster", False), ("--server", False)],
+)
+def test_a_server_that_no_step_measures_is_named_before_the_builds(monkeypatch, capsys, arguments, warns):
+    monkeypatch.setattr(sys, "argv", ["bench", "--check", *arguments.split(), "other=true"])
+    assert main.main() == 0
+    assert ("no step measures other" in capsys.readouterr().err) == warns
+
+
 def test_a_read_over_grpc_is_compared_with_one_of_the_same_size_over_http() -> None:
     results = Results(["Rollcall"])
     reads = [load for load in loads(1, 1, quick=True) if load.step == "config-read"]

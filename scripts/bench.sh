@@ -28,8 +28,8 @@
 #   --server NAME=COMMAND    also measures any server (repeatable). The shell runs the command in an empty directory. The
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
 #   --cluster NAME=COMMAND   as --server, for each of three members in the step `cluster`. $ROLLCALL_MEMBERS has their addresses
-#   --warm                   keeps the servers of both running, and first repeats the loads until they get no faster, and a JVM
-#                            has compiled them. That takes less time as root
+#   --warm                   keeps those of --server and --cluster running, and first repeats the loads until they get no faster,
+#                            and a JVM has compiled them. That takes less time as root
 #   --docs                   writes the tables to the end of docs/reference/performance.md
 #
 # It measures the program of build-release.sh, on ports from BENCH_PORT (23848) on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and
@@ -54,5 +54,6 @@ if [[ " $* " == *" publish "* ]]; then
   programs+=(--etcd "${ETCD_BIN:-$(conda_programs etcd etcd)/etcd}")
 fi
 
+mkdir -p "$cache"
 ulimit -n "$(ulimit -H -n)"
 compare "${programs[@]}" "$@"

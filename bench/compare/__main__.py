@@ -72,6 +72,14 @@ def parse() -> argparse.Namespace:
     return options
 
 
+def warn_of_unused_servers(options: argparse.Namespace) -> None:
+    chosen = [load for load in loads(seconds=1, warmup=0, quick=True) if load.step in (options.steps or DEFAULT_STEPS)]
+    for server in given(options):
+        if not any(map(server.takes, chosen)):
+            rule = "--cluster is for the step cluster, and --server for loads of one node"
+            print(f"warning: no step measures {server.name}: {rule}", file=sys.stderr)
+
+
 def contenders(options: argparse.Namespace) -> list[Server]:
     return [
         servers.rollcall(servers.ROLLCALL, options.rollcall),
@@ -116,7 +124,7 @@ def warm_up(options: argparse.Namespace, chosen: list[Load], results: Results, s
 
 
 def rates_of(options: argparse.Namespace, server: Server, load: Load) -> list[float]:
-    """None of a load that fails, as it may at a cold server."""
+    """Empty if the load fails, as it may at a cold server."""
     try:
         return [row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]]
     except subprocess.SubprocessError:
@@ -186,6 +194,7 @@ def write_page(text: str) -> None:
 def main() -> int:
     options = parse()
     if options.check:
+        warn_of_unused_servers(options)
         return 0
     rounds = options.rounds or (1 if options.quick else 5)
     seconds = options.seconds or (1 if options.quick else 4)
