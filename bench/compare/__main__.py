@@ -61,6 +61,7 @@ def parse() -> argparse.Namespace:
         parser.add_argument(flag, action="store_true")
     parser.set_defaults(staying={})
     options = parser.parse_intermixed_args()
+    options.steps = options.steps or DEFAULT_STEPS
     for step in options.steps:
         if step not in STEPS:
             parser.error(f"unknown step {step}, there are: {' '.join(STEPS)}")
@@ -72,10 +73,13 @@ def parse() -> argparse.Namespace:
     return options
 
 
+def small_loads(options: argparse.Namespace) -> list[Load]:
+    return [load for load in loads(seconds=1, warmup=0, quick=True) if load.step in options.steps]
+
+
 def warn_of_unused_servers(options: argparse.Namespace) -> None:
-    chosen = [load for load in loads(seconds=1, warmup=0, quick=True) if load.step in (options.steps or DEFAULT_STEPS)]
     for server in given(options):
-        if not any(map(server.takes, chosen)):
+        if not any(map(server.takes, small_loads(options))):
             rule = "--cluster is for the step cluster, and --server for loads of one node"
             print(f"warning: no step measures {server.name}: {rule}", file=sys.stderr)
 
@@ -103,7 +107,6 @@ def given(options: argparse.Namespace) -> list[Server]:
 
 def warm_up(options: argparse.Namespace, chosen: list[Load], results: Results, stack: contextlib.ExitStack) -> None:
     """Starts each given server for the whole run. It gets small loads first, because the full ones overload a cold JVM."""
-    small = [load for load in loads(seconds=1, warmup=0, quick=True) if load.step in {each.step for each in chosen}]
     first = FIRST_WARM
     for server in given(options):
         full = list(filter(server.takes, chosen))
@@ -116,7 +119,7 @@ def warm_up(options: argparse.Namespace, chosen: list[Load], results: Results, s
         options.staying[server.name] = servers.targets(nodes)
         pids = [node.pid() for node in nodes]
         run = partial(rates_of, options, server)
-        warm.repeat(f"{server.name}, small loads", pids, list(filter(server.takes, small)), run)
+        warm.repeat(f"{server.name}, small loads", pids, list(filter(server.takes, small_loads(options))), run)
         if not warm.repeat(server.name, pids, full, run):
             results.failures.append(f"{server.name} is not warm after {warm.MOST_PASSES} passes; as root, a JVM needs fewer")
         if not machine.wait_until_idle(any(load.leaves_instances for load in full)):
@@ -198,8 +201,7 @@ def main() -> int:
         return 0
     rounds = options.rounds or (1 if options.quick else 5)
     seconds = options.seconds or (1 if options.quick else 4)
-    steps = options.steps or DEFAULT_STEPS
-    chosen = [load for load in loads(seconds, options.warmup or seconds / 4, options.quick) if load.step in steps]
+    chosen = [load for load in loads(seconds, options.warmup or seconds / 4, options.quick) if load.step in options.steps]
     version = servers.version_of(options.rollcall)
     compared = contenders(options)
     results = Results([server.name for server in compared])
