@@ -172,7 +172,8 @@ tier_upgrade() {
   CLUSTER_TESTS_0_3_PROGRAM=${CLUSTER_TESTS_0_3_PROGRAM:-$(release_program 7d551c8f)}
   CLUSTER_TESTS_0_4_PROGRAM=${CLUSTER_TESTS_0_4_PROGRAM:-$(release_program 4f144aa3)}
   CLUSTER_TESTS_0_5_PROGRAM=${CLUSTER_TESTS_0_5_PROGRAM:-$(release_program 9cdebdbd)}
-  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5}_PROGRAM
+  CLUSTER_TESTS_0_6_PROGRAM=${CLUSTER_TESTS_0_6_PROGRAM:-$(release_program 05d504fe)}
+  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5,0_6}_PROGRAM
   with_program
   RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- \
     rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::

@@ -19,6 +19,8 @@ pub enum EarlierRelease {
     V0_4,
     /// `9cdebdbd`, which is 0.5.0.
     V0_5,
+    /// `05d504fe`, which is 0.6.0.
+    V0_6,
 }
 
 impl EarlierRelease {
@@ -34,6 +36,7 @@ impl EarlierRelease {
             EarlierRelease::V0_3 => "CLUSTER_TESTS_0_3_PROGRAM",
             EarlierRelease::V0_4 => "CLUSTER_TESTS_0_4_PROGRAM",
             EarlierRelease::V0_5 => "CLUSTER_TESTS_0_5_PROGRAM",
+            EarlierRelease::V0_6 => "CLUSTER_TESTS_0_6_PROGRAM",
         };
         let path = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
         Ok(path.into())

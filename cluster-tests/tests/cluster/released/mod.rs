@@ -22,6 +22,10 @@ mod library_of_3f39ca0;
 #[rustfmt::skip]
 #[path = "9cdebdb/library.rs"]
 mod library_of_9cdebdb;
+#[allow(warnings, clippy::all)]
+#[rustfmt::skip]
+#[path = "05d504f/library.rs"]
+mod library_of_05d504f;
 
 use std::path::{Path, PathBuf};
 
@@ -39,7 +43,9 @@ const WITH_SECRETS: &str = "7d551c8";
 const WITH_LEVEL_7: &str = "4f144aa";
 /// The first release with evictions, the second escaping of secrets, snapshot markers, checkpoints and tenures.
 const WITH_LEVEL_8: &str = "9cdebdb";
-const RELEASES: [&str; 11] = [
+/// The first release with sites, their saved lists, and backups of version 2.
+const WITH_LEVEL_9: &str = "05d504f";
+const RELEASES: [&str; 12] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -51,6 +57,7 @@ const RELEASES: [&str; 11] = [
     WITH_SECRETS,
     WITH_LEVEL_7,
     WITH_LEVEL_8,
+    WITH_LEVEL_9,
 ];
 
 /// This release and all later ones. The default run has only the newest.

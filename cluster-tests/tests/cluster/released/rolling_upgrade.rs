@@ -144,6 +144,12 @@ async fn a_cluster_of_0_5_is_upgraded_and_taken_back() -> Result<()> {
     upgrade_and_take_back(EarlierRelease::V0_5).await
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_cluster_of_0_6_is_upgraded_and_taken_back() -> Result<()> {
+    upgrade_and_take_back(EarlierRelease::V0_6).await
+}
+
 /// The oldest release knows neither edits nor causes.
 async fn upgrade_and_take_back(release: EarlierRelease) -> Result<()> {
     let former = release.program()?;

@@ -18,5 +18,5 @@ mod support;
 // This module is never run. It stops compiling when a released item goes or changes its signature.
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "../../../../cluster-tests/tests/cluster/released/9cdebdb/client.rs"]
-mod released_9cdebdb;
+#[path = "../../../../cluster-tests/tests/cluster/released/05d504f/client.rs"]
+mod released_05d504f;
