@@ -11,9 +11,9 @@ use rollcall_consensus::parts::bridge::{Bridge, Source};
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::limits;
 use rollcall_node::config::Login;
+use rollcall_outbound::addresses_of;
 use rollcall_outbound::nacos::{AdminClient, ErrorKind, NacosError};
 use rollcall_platform::destinations::Destinations;
-use tokio::net::lookup_host;
 
 use crate::attached::Attached;
 use crate::link::Link;
@@ -202,7 +202,7 @@ async fn find_nodes(source: &Source) -> Result<Vec<String>, ApiError> {
 async fn identify(nodes: &[AdminClient]) -> Result<Vec<String>, ApiError> {
     let mut names = Vec::new();
     for node in nodes {
-        let found = lookup_host(format!("{}:0", node.address().host_str().unwrap_or_default())).await;
+        let found = addresses_of(node.address().host_str().unwrap_or_default()).await;
         if found
             .into_iter()
             .flatten()

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use rollcall_client::{Client, ClientBuilder, ConnectionState, Tls, Transport};
+use rollcall_net::resolver::addresses_of;
 use rollcall_net::tls::trust::command_config;
 
 use crate::connection::ClientError;
@@ -47,6 +48,7 @@ pub(crate) async fn builder(
     // The main port serves gRPC too, so one open port is enough, whatever `grpc_port` is.
     let mut builder = Client::builder(servers.join(","))
         .grpc_port_offset(0)
+        .host_lookup(addresses_of)
         .namespace(namespace);
     if is_https {
         builder = builder.tls(Tls::from_rustls(

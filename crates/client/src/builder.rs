@@ -16,6 +16,7 @@ use crate::model::status::{EmptyProtection, Transport};
 use crate::servers::{Servers, Source};
 use crate::tls::Tls;
 use crate::transport::LinkSettings;
+use crate::transport::host_lookup::{HostLookup, LookupFn};
 use crate::transport::login::{Credentials, Login, trimmed};
 use crate::transport::network::Network;
 
@@ -42,6 +43,7 @@ pub struct ClientBuilder {
     namespace: String,
     app_name: String,
     client_ip: Option<IpAddr>,
+    host_lookup: HostLookup,
     credentials: Credentials,
     tls: Option<Tls>,
     snapshot_dir: Option<PathBuf>,
@@ -71,6 +73,7 @@ impl Client {
             namespace: PUBLIC.into(),
             app_name: "unknown".into(),
             client_ip: None,
+            host_lookup: HostLookup::default(),
             credentials: Credentials::None,
             tls: None,
             snapshot_dir: None,
@@ -200,6 +203,13 @@ impl ClientBuilder {
         self
     }
 
+    /// Resolves the host names of servers with this function, whose addresses have port 0. By default the system looks a name
+    /// up for each connection, within the time for connecting.
+    pub fn host_lookup(mut self, lookup: LookupFn) -> Self {
+        self.host_lookup = HostLookup(lookup);
+        self
+    }
+
     /// Whether a client over HTTP opens a UDP port for pushes. Without it, changes wait for the next poll. Default: true.
     pub fn udp_push(mut self, is_on: bool) -> Self {
         self.wants_udp = is_on;
@@ -263,6 +273,7 @@ impl ClientBuilder {
                 self.max_response_bytes,
                 self.tls.as_ref(),
             )?
+            .with_host_lookup(self.host_lookup)
             .with_client_ip(self.client_ip),
             login: Login::new(self.credentials.clone()),
             request_timeout: self.request_timeout,

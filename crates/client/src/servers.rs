@@ -94,14 +94,14 @@ impl Source {
         let mut servers = match self {
             Source::List(servers) => servers.clone(),
             Source::Dns(named) => {
-                let found = tokio::net::lookup_host((named.host.as_str(), named.port)).await;
+                let found = network.host_lookup.0(&named.host).await;
                 let found = found.map_err(|error| Error::unreachable(format!("{}: {error}", named.host)))?;
                 let server = |address: SocketAddr| Server {
                     host: address.ip().to_string().into(),
                     dns_name: Some(named.host.clone()),
                     ..named.clone()
                 };
-                found.map(server).collect()
+                found.into_iter().map(server).collect()
             }
             Source::AddressServer(url) => {
                 let text = network.fetch_text(url).await?;

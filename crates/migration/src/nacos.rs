@@ -8,6 +8,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use rollcall_client::direct::{Connection, Connector, Pushes};
 use rollcall_client::{Client, Error, Tls};
+use rollcall_outbound::addresses_of;
 use rollcall_outbound::nacos::{AdminClient, NacosError};
 use tokio::time::sleep;
 
@@ -48,6 +49,7 @@ impl Nacos {
         });
         let mut builder = Client::builder(Vec::from_iter(origins).join(","))
             .app_name(app_name)
+            .host_lookup(addresses_of)
             .request_timeout(REQUEST_TIMEOUT)
             .max_response_bytes(MAX_RESPONSE);
         if let Some(admin) = nodes.first().filter(|admin| admin.has_login()).cloned() {

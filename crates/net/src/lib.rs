@@ -1,4 +1,4 @@
-//! Listening ports: sockets, TLS, and the limits on connections and bytes.
+//! Listening ports: sockets, TLS, and the limits on connections and bytes. Also the resolver of outgoing calls.
 
 mod bad_request;
 pub mod caller_address;
@@ -8,5 +8,6 @@ pub mod log_pause;
 pub mod priority;
 pub mod priority_sockets;
 pub mod proxy_faults;
+pub mod resolver;
 pub mod sockets;
 pub mod tls;

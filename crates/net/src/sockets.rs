@@ -9,12 +9,14 @@ use std::time::Duration;
 use rollcall_os::sockets::{
     allow_dual_stack, allow_restart, ensure_port_is_free, raise_n_open_files, set_user_timeout,
 };
+use rollcall_settings::address::split;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream, lookup_host};
+use tokio::net::{TcpListener, TcpStream};
 use tracing::{info, warn};
 
 use crate::priority::PriorityTasks;
+use crate::resolver::Resolver;
 
 /// Time without data from a client before the first probe of the kernel.
 const CLIENT_KEEPALIVE_DELAY: Duration = Duration::from_secs(30);
@@ -123,7 +125,7 @@ pub type Dialing<'a, T> = Pin<Box<dyn Future<Output = io::Result<T>> + Send + 'a
 
 /// Connects to other members.
 pub trait Dialer: Send + Sync + 'static {
-    /// Looks up the addresses of `target` (`host:port`). Stores no results.
+    /// Looks up the addresses of `target` (`host:port`).
     fn look_up<'a>(&'a self, target: &'a str) -> Dialing<'a, Vec<SocketAddr>>;
 
     /// Connects to one address.
@@ -136,7 +138,11 @@ pub struct Tcp;
 
 impl Dialer for Tcp {
     fn look_up<'a>(&'a self, target: &'a str) -> Dialing<'a, Vec<SocketAddr>> {
-        Box::pin(async move { Ok(lookup_host(target).await?.collect()) })
+        Box::pin(async move {
+            let parts = split(target).and_then(|(host, port)| Some((host, port.parse().ok()?)));
+            let (host, port) = parts.ok_or(io::ErrorKind::InvalidInput)?;
+            Ok(Resolver::system().look_up(host, port).await?)
+        })
     }
 
     fn connect(&self, address: SocketAddr) -> Dialing<'_, Dialed> {

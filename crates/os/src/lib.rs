@@ -7,6 +7,7 @@ pub mod blocking_work;
 pub mod child_process;
 pub mod environment;
 pub mod files;
+pub mod host_names;
 pub mod machine_load;
 pub mod memory_use;
 pub mod service_manager;

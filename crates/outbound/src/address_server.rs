@@ -14,7 +14,7 @@ use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
 use tokio::time::timeout;
 
 use crate::error::RequestError;
-use crate::http_client::HttpClient;
+use crate::http_client::{HttpClient, prepare_lookup};
 
 /// Longest wait for an answer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -105,6 +105,7 @@ impl AddressServer {
     #[inline(never)]
     pub fn ask(&self) -> BoxFuture<'_, Result<String, AskError>> {
         Box::pin(async move {
+            prepare_lookup(&self.url).await;
             let late = || self.failed(format!("no answer within {} s", RESPONSE_TIMEOUT.as_secs()));
             let answer = timeout(RESPONSE_TIMEOUT, self.answer()).await;
             answer.unwrap_or_else(|_| Err(late()))

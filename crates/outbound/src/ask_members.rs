@@ -9,7 +9,7 @@ use rollcall_settings::tls::CommandTls;
 use serde::de::DeserializeOwned;
 
 use crate::error::RequestError;
-use crate::http_client::{HttpClient, base_url};
+use crate::http_client::{HttpClient, base_url, prepare_lookup};
 
 /// A request to a node.
 #[derive(Clone, Debug)]
@@ -69,6 +69,9 @@ impl Asker {
         address: &str,
         question: &Question<'_>,
     ) -> Result<T, RequestError> {
+        if let AskedPort::Main(..) = self.port {
+            prepare_lookup(&base_url("http", address)).await;
+        }
         let body = tokio::time::timeout(self.limit, self.body(address, question)).await;
         let body = body.map_err(|_| RequestError::TimedOut)??;
         serde_json::from_slice(&body).map_err(RequestError::NotANode)

@@ -11,17 +11,22 @@ use http_body_util::{BodyStream, StreamBody};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy;
 use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::dns::Name;
 use hyper_util::rt::TokioExecutor;
+use reqwest::dns::{Addrs, Resolve, Resolving};
 use reqwest::{Body, Client, Method, Request, RequestBuilder, Response, redirect};
+use rollcall_net::resolver::Resolver;
 use rollcall_net::tls::files::TlsError;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_settings::tls::CommandTls;
 use rustls::ClientConfig;
 use tokio_stream::StreamExt;
+use tower::util::{ServiceFn, service_fn};
+use url::Url;
 
 use crate::error::RequestError;
 
-type Secure = legacy::Client<HttpsConnector<HttpConnector>, Body>;
+type Secure = legacy::Client<HttpsConnector<HttpConnector<ServiceFn<fn(Name) -> Resolving>>>, Body>;
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// Names by which the TLS library says that it knows no CA of a server. Its errors arrive here wrapped in `io::Error`.
@@ -53,8 +58,32 @@ pub fn base_url(scheme: &str, address: &str) -> String {
     }
 }
 
+/// Waits for the host name of a URL, so that a time-out which begins afterwards does not count a slow name server.
+#[inline(never)]
+pub fn prepare_lookup(url: &str) -> BoxFuture<'_, ()> {
+    Box::pin(async move {
+        if let Some(name) = Url::parse(url).ok().as_ref().and_then(Url::domain) {
+            Resolver::system().prepare(name).await;
+        }
+    })
+}
+
+fn resolving(host: &str) -> Resolving {
+    let lookup = Resolver::system().look_up(host, 0);
+    Box::pin(async move { Ok(Box::new(lookup.await?.into_iter()) as Addrs) })
+}
+
+struct ReqwestResolver;
+
+impl Resolve for ReqwestResolver {
+    fn resolve(&self, name: reqwest::dns::Name) -> Resolving {
+        resolving(name.as_str())
+    }
+}
+
 fn secure(config: ClientConfig) -> Secure {
-    let mut tcp = HttpConnector::new();
+    let resolve: fn(Name) -> Resolving = |name| resolving(name.as_str());
+    let mut tcp = HttpConnector::new_with_resolver(service_fn(resolve));
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
@@ -69,6 +98,7 @@ impl HttpClient {
     /// The library cannot create a client.
     pub fn new(tls: &CommandTls, limit: Duration) -> Result<Self, reqwest::Error> {
         let clear = Client::builder()
+            .dns_resolver(ReqwestResolver)
             .no_proxy()
             .redirect(redirect::Policy::none())
             .connect_timeout(limit.min(CONNECT_TIMEOUT))
@@ -110,6 +140,7 @@ impl HttpClient {
     #[inline(never)]
     pub fn execute(&self, request: Request) -> BoxFuture<'_, Result<Response, RequestError>> {
         Box::pin(async move {
+            prepare_lookup(request.url().as_str()).await;
             let answer = match request.url().scheme() {
                 "https" => self.send_with_tls(request).await,
                 _ => self.clear.execute(request).await.map_err(Failure::from),

@@ -12,3 +12,4 @@ pub mod trusted_authorities;
 pub mod webhook_client;
 
 pub use error::RequestError;
+pub use rollcall_net::resolver::addresses_of;

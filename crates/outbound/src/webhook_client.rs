@@ -4,11 +4,12 @@
 //! host.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use futures_util::TryFutureExt;
 use futures_util::future::BoxFuture;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
 use http::request::Builder;
@@ -17,10 +18,10 @@ use http_body_util::BodyExt;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use percent_encoding::percent_decode_str;
+use rollcall_net::resolver::Resolver;
 use rollcall_net::tls::files::TlsError;
 use rollcall_platform::destinations::Destinations;
 use rollcall_platform::root_cause::root_cause;
-use rollcall_platform::work_limit::WorkLimit;
 use rollcall_settings::values::duration;
 use rollcall_settings::webhooks::{Proxy, WebhookSettings};
 use rustls::pki_types::ServerName;
@@ -38,8 +39,6 @@ use crate::trusted_authorities::TrustedAuthorities;
 const MAX_BODY: usize = 16 << 10;
 /// Largest head of a response, in bytes.
 const MAX_HEAD: usize = 64 << 10;
-/// Largest number of names that are looked up at a time. Each takes a thread until its name server answers.
-const LOOKUPS: u32 = 128;
 
 /// Why a request has no response.
 #[derive(Debug, thiserror::Error)]
@@ -89,7 +88,6 @@ pub struct WebhookClient {
     settings: WebhookSettings,
     trust: TrustedAuthorities,
     max_body: usize,
-    lookups: WorkLimit,
 }
 
 impl WebhookClient {
@@ -99,7 +97,6 @@ impl WebhookClient {
             trust: TrustedAuthorities::new(settings.authority.clone()),
             settings,
             max_body: MAX_BODY,
-            lookups: WorkLimit::new(LOOKUPS),
         }
     }
 
@@ -171,6 +168,8 @@ impl WebhookClient {
                 .uri(&url[Position::BeforePath..Position::AfterQuery])
                 .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
                 .header(USER_AGENT, "Rollcall");
+            self.check_host(url)?;
+            self.prepare_lookups(url).await;
             let limit = duration(self.settings.timeout);
             let sent = timeout(limit, Box::pin(self.send(url, request, body))).await;
             sent.unwrap_or(Err(DeliveryError::Timeout(limit)))
@@ -219,33 +218,39 @@ impl WebhookClient {
 
     /// The allowed addresses of the receiver, or the proxy that leads to it.
     async fn route(&self, url: &Url) -> Result<(Vec<IpAddr>, Option<&Proxy>), DeliveryError> {
-        self.check_host(url)?;
         let found = match self.look_up(url).await {
             Ok(found) => found,
-            // Often only the proxy can resolve names. With a list of networks, the node must know the address.
-            Err(error) => match (&self.settings.proxy, &self.settings.destinations) {
-                (None, _) | (_, Destinations::Networks(_)) => return Err(error),
-                (Some(proxy), _) => return Ok((Vec::new(), Some(proxy))),
-            },
+            Err(_) if self.proxy_may_resolve() => return Ok((Vec::new(), self.settings.proxy.as_ref())),
+            Err(error) => return Err(error),
         };
         choose(&self.settings, found)
+    }
+
+    /// Often only the proxy can resolve names. With a list of networks, the node must know the address.
+    fn proxy_may_resolve(&self) -> bool {
+        self.settings.proxy.is_some() && !matches!(self.settings.destinations, Destinations::Networks(_))
+    }
+
+    /// Waits for the names that a request cannot do without.
+    async fn prepare_lookups(&self, url: &Url) {
+        let proxy = self.settings.proxy.as_ref().map(|proxy| &proxy.0);
+        for url in [proxy, (!self.proxy_may_resolve()).then_some(url)] {
+            if let Some(url) = url.filter(|url| known_addresses(url).is_none()) {
+                Resolver::system().prepare(&host(url)).await;
+            }
+        }
     }
 
     async fn look_up(&self, url: &Url) -> Result<Vec<IpAddr>, DeliveryError> {
         if let Some(addresses) = known_addresses(url) {
             return Ok(addresses);
         }
-        let name = host(url);
-        let lookup = async {
-            self.lookups
-                .take()
-                .await
-                .run(move || (name, 0).to_socket_addrs())
-                .await
-        };
+        let lookup = Resolver::system()
+            .look_up(&host(url), 0)
+            .map_err(|error| error.cause());
         let found = timeout(duration(self.settings.timeout) / 3, lookup).await;
         match found.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
-            Ok(found) => Ok(found.map(|address| address.ip()).collect()),
+            Ok(found) => Ok(found.iter().map(SocketAddr::ip).collect()),
             Err(error) => Err(DeliveryError::Lookup(host(url), error)),
         }
     }

@@ -3,8 +3,7 @@
 //! A caller chooses the addresses. So some addresses are never probed, and the setting `health_check_networks` says which
 //! others are.
 
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
-use std::sync::Arc;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -12,9 +11,9 @@ use http::header::{HOST, HeaderMap, HeaderName, HeaderValue};
 use reqwest::redirect::Policy;
 use rollcall_core::limits;
 use rollcall_core::registry::ClusterSettings;
+use rollcall_net::resolver::Resolver;
 use rollcall_node::persistent::probes::{Probe, Verdict};
 use rollcall_platform::destinations::Destinations;
-use rollcall_platform::work_limit::WorkLimit;
 use rollcall_settings::Config;
 use rollcall_settings::address::without_brackets;
 use serde::Deserialize;
@@ -23,8 +22,6 @@ use tokio::time::timeout;
 
 use crate::node_driver::NodeDriver;
 
-/// Largest number of names that are looked up at a time. Each takes a thread until its name server answers.
-const LOOKUPS: u32 = 64;
 /// Longest time of a probe, and of the lookup before it.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -33,7 +30,6 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Prober {
     destinations: Destinations,
     client: Option<reqwest::Client>,
-    lookups: Arc<WorkLimit>,
 }
 
 /// Health check of a cluster, as operators set it.
@@ -66,7 +62,6 @@ impl Prober {
         Prober {
             destinations,
             client: client.ok(),
-            lookups: Arc::new(WorkLimit::new(LOOKUPS)),
         }
     }
 
@@ -107,7 +102,7 @@ impl Prober {
         };
         let other_port = settings.filter(|s| !s.uses_instance_port).map(|s| s.check_port);
         let port = other_port.unwrap_or(probe.row.port);
-        let address = match self.look_up(&probe.row.ip).await {
+        let address = match look_up(Resolver::for_instances(), &probe.row.ip).await {
             Ok(ip) if self.destinations.allow(ip) => SocketAddr::new(ip, port),
             Ok(_) => return Verdict::Unchecked,
             Err(verdict) => return verdict,
@@ -119,19 +114,6 @@ impl Prober {
             }
         };
         timeout(TIMEOUT, probing).await.unwrap_or(Verdict::Unhealthy)
-    }
-
-    /// Finds the address of a host. Without an address, returns the result of the probe.
-    async fn look_up(&self, host: &str) -> Result<IpAddr, Verdict> {
-        if let Some(ip) = as_ip(host) {
-            return Ok(ip);
-        }
-        limits::check_address(host).map_err(|_| Verdict::Unhealthy)?;
-        let place = timeout(TIMEOUT, self.lookups.take()).await;
-        let (place, host) = (place.map_err(|_| Verdict::Skipped)?, host.to_owned());
-        let lookup = place.run(move || (host, 0).to_socket_addrs().ok()?.next());
-        let found = timeout(TIMEOUT, lookup).await.ok().flatten();
-        found.map(|address| address.ip()).ok_or(Verdict::Unhealthy)
     }
 
     async fn ask(&self, address: SocketAddr, checker: &Checker, host: &str) -> Verdict {
@@ -242,6 +224,19 @@ fn as_ip(host: &str) -> Option<IpAddr> {
     without_brackets(host).parse().ok()
 }
 
+/// Finds the address of a host. Without an address, returns the result of the probe. A late answer serves the next probe.
+async fn look_up(resolver: &Resolver, host: &str) -> Result<IpAddr, Verdict> {
+    if let Some(ip) = as_ip(host) {
+        return Ok(ip);
+    }
+    limits::check_address(host).map_err(|_| Verdict::Unhealthy)?;
+    match timeout(TIMEOUT, resolver.look_up(host, 0)).await {
+        Ok(Ok(found)) => found.first().map(SocketAddr::ip).ok_or(Verdict::Unhealthy),
+        Ok(Err(error)) if !error.is_late() => Err(Verdict::Unhealthy),
+        _ => Err(Verdict::Skipped),
+    }
+}
+
 async fn connect(address: SocketAddr) -> Verdict {
     match TcpStream::connect(address).await {
         Ok(_) => Verdict::Healthy,
@@ -252,6 +247,9 @@ async fn connect(address: SocketAddr) -> Verdict {
 
 #[cfg(test)]
 mod tests {
+    use std::io::ErrorKind;
+    use std::sync::{Arc, Barrier};
+
     use rollcall_core::{Metadata, RowKey, ServiceKey};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
@@ -342,13 +340,28 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn silent_name_servers_hold_up_only_other_names() {
-        let prober = everywhere();
-        assert!(prober.look_up("localhost").await.unwrap().is_loopback());
-        let _all = prober.lookups.take_all().await;
-        assert_eq!(prober.look_up("localhost").await, Err(Verdict::Skipped));
+        let end = Arc::new(Barrier::new(2));
+        let awaited = end.clone();
+        let silent = Resolver::over(Box::new(move |_| {
+            awaited.wait();
+            Err(ErrorKind::TimedOut.into())
+        }));
+        assert_eq!(look_up(&silent, "db.test").await, Err(Verdict::Skipped));
         for host in ["127.0.0.1", "::1", "[::1]"] {
-            assert!(prober.look_up(host).await.unwrap().is_loopback(), "{host}");
+            assert!(look_up(&silent, host).await.unwrap().is_loopback(), "{host}");
         }
+        end.wait();
+    }
+
+    #[tokio::test]
+    async fn only_a_name_that_does_not_exist_is_unhealthy() {
+        let (system, empty) = (
+            Resolver::for_instances(),
+            Resolver::over(Box::new(|_| Err(ErrorKind::NotFound.into()))),
+        );
+        tokio::join!(system.prepare("localhost"), empty.prepare("db.test"));
+        assert!(look_up(system, "localhost").await.unwrap().is_loopback());
+        assert_eq!(look_up(&empty, "db.test").await, Err(Verdict::Unhealthy));
     }
 
     #[tokio::test]

@@ -20,6 +20,7 @@ use rollcall_net::caller_address::TrustedProxies;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::proxy_protocol::RefusedHeaders;
 use rollcall_net::listen::{self, Port, sockets_per_address};
+use rollcall_net::resolver::{self, Resolver};
 use rollcall_net::sockets::{Listener, raise_file_limit};
 use rollcall_net::tls::Tls;
 use rollcall_node::Node;
@@ -40,6 +41,7 @@ use rollcall_runtime::udp_push::Udp;
 use rollcall_settings::data_dir_names::{FileNames, StrangeData};
 use rollcall_settings::{ClientPort, Config, TokenPlace, address, operator_token};
 use smol_str::SmolStr;
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::{error, info, warn};
@@ -64,14 +66,14 @@ const LAST_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The process cannot start, another process answers at its advertised address, or it has lost its store or a task that
 /// it cannot do without.
 pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
-    for note in &config.notes {
-        info!("{note}");
-    }
-    for warning in config.warnings.iter().chain(&config.only_copy_warning()) {
-        warn!("{warning}");
-    }
+    log_remarks_on_settings(&config);
     // Do everything that can fail first.
     let mut signals = Signals::listen().map_err(StartError::Signals)?;
+    // The ports are still closed, so clients turn to another node at once.
+    tokio::select! {
+        () = resolve_members(&config.node.members) => {}
+        _ = signals.received() => return Ok(()),
+    }
     let takes_free_ports = config.port == 0 || config.dns.as_ref().is_some_and(|dns| dns.address.port() == 0);
     let sockets = ports::open(&mut config)?;
     fit_to_memory(&mut config);
@@ -88,6 +90,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     rollcall_logins::start_check::check(&config.users)?;
     raise_file_limit();
     let list = MemberList::start(&config, &sockets.network).await?;
+    resolve_members(list.as_ref().map_or(&[], MemberList::members)).await;
 
     let clock = Clock::start();
     let members = list.as_ref().map(|list| list.members().to_vec());
@@ -105,6 +108,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let changes = follow_store::follow(app.clone(), app.store().changes(), on_failure);
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
     start_services(&app, &process.stop);
+    resolver::add_metrics(exec.sources());
     log.lost_lines.add_metrics(exec.sources());
     let counts = DiscoveryCounts::start(exec.sources());
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
@@ -139,6 +143,26 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let is_orderly = trouble.is_none();
     end(process, replicated, is_orderly.then_some(config.drain_time)).await;
     trouble.map_or(Ok(()), Err)
+}
+
+fn log_remarks_on_settings(config: &Config) {
+    for note in &config.notes {
+        info!("{note}");
+    }
+    for warning in config.warnings.iter().chain(&config.only_copy_warning()) {
+        warn!("{warning}");
+    }
+}
+
+/// Waits for the first lookup of each member's name. A slow name server would otherwise use up `gate_limit`, after which the
+/// node serves what its disk has.
+async fn resolve_members(members: &[SmolStr]) {
+    if members.len() > 1 {
+        let lookups = members
+            .iter()
+            .map(|member| Resolver::system().prepare(host(member)));
+        JoinSet::from_iter(lookups).join_all().await;
+    }
 }
 
 /// Ends all parts of the process. With a time for it, clients are asked to move first.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::future::select_ok;
 use reqwest::{Method, Request, RequestBuilder, Response, Url};
 use rollcall_outbound::RequestError;
-use rollcall_outbound::http_client::HttpClient;
+use rollcall_outbound::http_client::{HttpClient, prepare_lookup};
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
@@ -97,6 +97,7 @@ impl Nodes {
             Box::pin(async move {
                 sleep(HEAD_START * at as u32).await;
                 let url = format!("{origin}{}{READINESS}", self.path);
+                prepare_lookup(&url).await;
                 let probe = self.client.send(self.client.request(Method::GET, &url));
                 match timeout(PROBE_TIMEOUT, probe).await {
                     Ok(Ok(response)) if response.status().is_success() => Ok(at),

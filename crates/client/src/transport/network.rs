@@ -20,13 +20,14 @@ use crate::error::{Error, Result};
 use crate::model::names::authority;
 use crate::model::server::Server;
 use crate::tls::Tls;
+use crate::transport::host_lookup::HostLookup;
 
 /// Longest response of an address server.
 const MAX_LIST_BYTES: usize = 256 << 10;
 /// Time after which an idle HTTP connection is closed. Servers close theirs after 20 s or more.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
 
-pub(crate) type Connector = HttpsConnector<HttpConnector>;
+pub(crate) type Connector = HttpsConnector<HttpConnector<HostLookup>>;
 pub(crate) type HttpClient = Client<Connector, Full<Bytes>>;
 
 /// How the client reaches servers, and what it tells them about itself.
@@ -36,6 +37,7 @@ pub(crate) struct Network {
     pub(crate) app_name: String,
     pub(crate) client_ip: Option<IpAddr>,
     pub(crate) max_response_bytes: usize,
+    pub(crate) host_lookup: HostLookup,
     /// Set if the application has asked for TLS, which then holds for all servers.
     tls: Option<ClientConfig>,
     /// For `https://` without further settings. Loading the system's CAs is dear, so it waits for the first use.
@@ -54,6 +56,7 @@ impl Network {
             namespace: namespace.into(),
             app_name: app_name.into(),
             client_ip: None,
+            host_lookup: HostLookup::default(),
             max_response_bytes,
             tls: tls.map(Tls::client_config).transpose()?,
             default_tls: OnceLock::new(),
@@ -63,6 +66,10 @@ impl Network {
 
     pub(crate) fn with_client_ip(self, client_ip: Option<IpAddr>) -> Self {
         Network { client_ip, ..self }
+    }
+
+    pub(crate) fn with_host_lookup(self, host_lookup: HostLookup) -> Self {
+        Network { host_lookup, ..self }
     }
 
     pub(crate) fn is_encrypted(&self, server: &Server) -> bool {
@@ -118,7 +125,7 @@ impl Network {
         name: Option<ServerName<'static>>,
         protocol: &str,
     ) -> Result<Connector> {
-        let mut tcp = HttpConnector::new();
+        let mut tcp = HttpConnector::new_with_resolver(self.host_lookup);
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         let mut config = match &self.tls {

@@ -304,6 +304,23 @@ async fn a_redirect_to_an_unlisted_server_is_not_followed() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_lookup_of_the_application_replaces_that_of_the_system() -> Result<()> {
+    let mock = Mock::start(|_| None).await?;
+    let named = format!("registry.invalid:{}", mock.address.port());
+    in_both_transports(async |transport| {
+        for servers in [Servers::from(named.as_str()), Servers::dns(&named)] {
+            let client = patient(servers, transport)
+                .host_lookup(|_| Box::pin(async { Ok(vec![([127, 0, 0, 1], 0).into()]) }))
+                .grpc_port_offset(0)
+                .build()?;
+            assert!(client.local_ip().await?.is_loopback());
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
 async fn the_addresses_of_a_dns_name_are_the_servers() -> Result<()> {
     let mut mock = Mock::start(|_| None).await?;
     let port = mock.address.port();

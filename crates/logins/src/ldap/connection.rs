@@ -10,11 +10,12 @@ use ldap3::{
     Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchOptions, SearchResult,
     StdStream,
 };
+use rollcall_net::resolver::Resolver;
 use rollcall_outbound::connect::first_responding;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 use url::Url;
@@ -44,10 +45,10 @@ impl Connection {
         let host = url.host_str().unwrap_or_default().replace(['[', ']'], "");
         let port = url.port().unwrap_or(if is_ldaps { 636 } else { 389 });
         // The name of a domain has the addresses of all its controllers.
-        let addresses = lookup_host((host.as_str(), port))
+        let addresses = Resolver::system()
+            .look_up(&host, port)
             .await
-            .map_err(unavailable)?
-            .collect();
+            .map_err(unavailable)?;
         let mut stream = first_responding(addresses).await.map_err(unavailable)?;
         trace.pass(stream.peer_addr().map_err(unavailable)?);
         trace.begin("TLS");

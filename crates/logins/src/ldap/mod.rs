@@ -14,6 +14,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use ldap3::LdapResult;
 use rollcall_domain::users::external::folded;
+use rollcall_outbound::http_client::prepare_lookup;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rollcall_settings::providers::LdapSettings;
 use tokio::time::timeout;
@@ -89,6 +90,7 @@ impl LdapClient {
             let first = self.preferred.load(Ordering::Relaxed);
             for (server, url) in urls.iter().enumerate().cycle().skip(first).take(urls.len()) {
                 let mut trace = Trace::new(url.as_str());
+                prepare_lookup(url.as_str()).await;
                 match within(self.settings.timeout, self.ask(server, inquiry, &mut trace)).await {
                     Err(ProviderError::Unavailable(fault)) => {
                         faults.push(format!("{url}, {}: {fault}", trace.step))
@@ -127,6 +129,7 @@ impl LdapClient {
                         None => self.find_anybody(server, &mut trace).await.map(|()| None),
                     }
                 };
+                prepare_lookup(url.as_str()).await;
                 let found = within(self.settings.timeout, steps).await;
                 let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
                 all.push((trace, profile));

@@ -48,7 +48,7 @@ pub enum Verdict {
     Refused,
     /// Nobody probes this instance: its cluster has no checks, or its address may not be probed.
     Unchecked,
-    /// The node had no thread to look up the name of the instance. The health stays as it is.
+    /// The lookup of the instance's host name is late. The health stays as it is.
     Skipped,
 }
 

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use rollcall_core::Millis;
+use rollcall_net::sockets::{Dialer, Tcp};
 use smol_str::SmolStr;
 use tokio::sync::Mutex;
 use tracing::warn;
@@ -99,9 +100,7 @@ impl ListedMembersOnly {
         let store = self.peering.store.status();
         let members = store.members.iter().map(|member| SmolStr::new(&member.address));
         targets.extend(members.filter_map(|address| self.peering.routes.target(&address).ok()));
-        let found = targets
-            .iter()
-            .map(|target| tokio::net::lookup_host(target.as_str()));
+        let found = targets.iter().map(|target| Tcp.look_up(target));
         let found = futures_util::future::join_all(found).await;
         found
             .into_iter()
