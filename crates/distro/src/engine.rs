@@ -18,6 +18,7 @@
 
 pub(crate) mod changes;
 mod operator_data;
+mod start_grace;
 
 use std::sync::Arc;
 
@@ -184,11 +185,6 @@ impl Engine {
     /// What this member waits for; `None` when it is complete.
     pub fn gate_wait(&self) -> Option<GateWait> {
         self.start.wait()
-    }
-
-    /// True for one grace after a cold start without a disk snapshot: instances that live may not have registered again.
-    pub fn awaits_providers(&self, now: Now) -> bool {
-        self.this.lifecycle.awaits_providers(now.mono)
     }
 
     /// What the lists of this member rest on.

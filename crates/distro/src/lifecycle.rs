@@ -14,6 +14,8 @@ pub(crate) const STALL_THRESHOLD: Millis = Millis(2_000);
 /// After standing still for this long the others may have counted this member as dead, and its clients may have moved.
 /// It serves no list before it has caught up.
 const LONG_STALL_THRESHOLD: Millis = Millis(2_900);
+/// Time in which the ticks drop the orphans whose grace has ended.
+const DROP_TIME: Millis = Millis(1_000);
 
 /// In place of the time since which the lists are unconfirmed.
 const CONFIRMED: u64 = u64::MAX;
@@ -74,6 +76,8 @@ pub(crate) struct Lifecycle {
     unconfirmed_since: AtomicU64,
     /// When all clients have had their time to register again, after a cold start without a disk snapshot; else 0.
     providers_due: AtomicU64,
+    /// When the rows of dead clients have gone, after a cold start with a disk snapshot; else 0.
+    snapshot_rows_due: AtomicU64,
     /// Hybrid time from which on this process writes; 0 before. Older rows of this member are those of earlier
     /// processes.
     first_write: AtomicU64,
@@ -95,6 +99,7 @@ impl Lifecycle {
             serving_source: AtomicU8::new(ServingSource::Cluster as u8),
             unconfirmed_since: AtomicU64::new(CONFIRMED),
             providers_due: AtomicU64::new(0),
+            snapshot_rows_due: AtomicU64::new(0),
             first_write: AtomicU64::new(0),
             last_tick: AtomicU64::new(now.0),
             went_on: AtomicU64::new(0),
@@ -166,6 +171,10 @@ impl Lifecycle {
 
     pub(crate) fn awaits_providers(&self, now: Millis) -> bool {
         now.0 < self.providers_due.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn may_list_snapshot_rows(&self, now: Millis) -> bool {
+        now.0 < self.snapshot_rows_due.load(Ordering::Relaxed)
     }
 
     pub(crate) fn last_tick(&self) -> Millis {
@@ -243,6 +252,12 @@ impl Lifecycle {
     /// Notes that this member begins without the instances of before, whose clients return by `due`.
     pub(crate) fn await_providers(&self, due: Millis) {
         self.providers_due.store(due.0, Ordering::Relaxed);
+    }
+
+    /// Notes the end of the grace for the rows of a disk snapshot.
+    pub(crate) fn keep_snapshot_rows(&self, until: Millis) {
+        self.snapshot_rows_due
+            .store((until + DROP_TIME).0, Ordering::Relaxed);
     }
 
     /// What this member holds may be old.

@@ -17,6 +17,7 @@ pub mod configurations;
 mod context;
 pub mod disk_snapshots;
 pub mod error;
+mod fallback_changes;
 pub mod fallbacks;
 mod former_names;
 mod health;

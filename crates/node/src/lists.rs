@@ -66,7 +66,10 @@ impl Lists {
         let answer = self.query(service, now);
         if awaits_store && answer.view.is_empty() {
             Err(NodeError::Awaits(MissingData::Store))
-        } else if fallbacks::is_borrowed(answer.view.version()) && self.fallbacks.is_paused(now) {
+        } else if fallbacks::is_borrowed(answer.view.version())
+            && self.fallbacks.is_paused(now)
+            && !self.fallbacks.is_drained(service.namespace())
+        {
             Err(NodeError::Awaits(MissingData::Providers))
         } else {
             Ok(answer)

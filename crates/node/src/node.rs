@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use rollcall_core::events::{Author, Cause};
 use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
-use rollcall_distro::{Effect, Report, ServingSource, Stage};
+use rollcall_distro::{Effect, Report, ServingSource};
 
 use crate::action::{Action, Actions};
 use crate::admission::Admission;
@@ -27,7 +27,7 @@ use crate::configurations::Configurations;
 use crate::context::NodeContext;
 use crate::disk_snapshots::DiskSnapshots;
 use crate::error::NodeError;
-use crate::fallbacks::{FallbackRules, Fallbacks};
+use crate::fallbacks::Fallbacks;
 use crate::health::Health;
 use crate::lists::Lists;
 use crate::member_events;
@@ -222,6 +222,8 @@ impl Node {
     pub fn tick(&self, turn: &mut Turn<'_>) -> Millis {
         let now = turn.now.mono;
         self.timer.begin_tick();
+        // Each new record causes a tick.
+        self.follow_drains(turn);
         let mut next = self.context.engine.tick(turn).min(now + MAX_TICK_INTERVAL);
         self.context.registry.release_held(turn);
         for component in self.components() {
@@ -405,21 +407,6 @@ impl Node {
                 }));
                 turn.close_with(connection.id, CloseReason::AccountEnded, Ending { cause, by });
             }
-        }
-    }
-
-    /// Takes the present fallback rules, and pushes the lists that they change.
-    pub fn set_fallbacks(&self, rules: FallbackRules, turn: &mut Turn<'_>) {
-        if self.context.engine.stage(turn.now) == Stage::Starting
-            || self.persistent.may_be_old()
-            || self.lists.awaits_store()
-        {
-            self.fallbacks.note_stored(&rules);
-        }
-        let rules = Arc::new(rules);
-        let former = self.fallbacks.replace(rules.clone());
-        if former != rules {
-            self.pushes.rules_changed(&former, &rules, turn);
         }
     }
 

@@ -129,8 +129,9 @@ impl Unheard {
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
         };
-        if snapshot_rank.is_none() {
-            self.lifecycle.await_providers(awaited.until);
+        match snapshot_rank {
+            None => self.lifecycle.await_providers(awaited.until),
+            Some(_) => self.lifecycle.keep_snapshot_rows(awaited.until),
         }
         self.set_serving_source(serving_source_of(&awaited, &others, turn.now.mono), turn);
         *self.awaited.lock() = awaited;
@@ -203,7 +204,10 @@ impl Unheard {
                     .graces()
                     .hold_all(now + self.config.orphan_unreachable);
             }
-            self.awaited.lock().until = now + self.config.longest_grace();
+            let until = now + self.config.longest_grace();
+            self.awaited.lock().until = until;
+            // Also without a snapshot of its own: the unheard members may bring one.
+            self.lifecycle.keep_snapshot_rows(until);
             self.set_serving_source(serving_source_of(&awaited, &others, now), turn);
         } else if now >= awaited.until {
             return self.end(turn);

@@ -1,19 +1,22 @@
 //! Decides which instances a service borrows.
 
-use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use rollcall_core::registry::{HiddenRows, Quarantine};
-use rollcall_core::{Freshness, Instance, Registry, Selection, ServiceKey, ServiceView};
+use rollcall_core::{Freshness, Instance, Registry, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
+use crate::fallbacks::choice::{Borrower, own_part, usable};
+use crate::fallbacks::drains::DrainedNamespaces;
 use crate::fallbacks::rules::{FallbackRule, FallbackRules};
 use crate::fallbacks::source_lists::{SourceList, SourceLists};
 
 /// Sets the versions of borrowed lists apart from those that the registry counts.
 pub(super) const BORROWED: u64 = 1 << 63;
+/// Marks the version of a list that depends on another site, although no drain asks for that.
+pub(super) const FAILED_OVER: u64 = 1 << 62;
 
 /// What a rule gives to one service at one moment.
 #[derive(Clone, Debug)]
@@ -22,6 +25,8 @@ pub struct Borrowing {
     pub rule: Arc<FallbackRule>,
     /// The sources that add instances, in order. Empty while callers get the own list.
     pub borrowed: Vec<(ServiceKey, Vec<Arc<Instance>>)>,
+    remaining: Option<Vec<Arc<Instance>>>,
+    unserved: Vec<SmolStr>,
     /// The protection threshold of the source, if it lends unhealthy instances as the last resort.
     protection: Option<f64>,
     /// The sources that were needed for the decision.
@@ -33,19 +38,13 @@ pub struct Borrowing {
     list_version: u64,
 }
 
-/// What one source lends to callers that would have nothing to call.
-struct LastResort {
-    source: ServiceKey,
-    instances: Vec<Arc<Instance>>,
-    protection: Option<f64>,
-}
-
 impl FallbackRules {
     /// What a service would borrow from local sources alone; `None` when no rule applies to it.
     pub fn borrowing(&self, registry: &Registry, service: &ServiceKey) -> Option<Borrowing> {
         SourceLists {
             registry,
             remote: None,
+            drains: None,
         }
         .borrowing(self, service)
     }
@@ -54,68 +53,82 @@ impl FallbackRules {
 impl SourceLists<'_> {
     /// What a service borrows now by `rules`; `None` when none applies to it.
     pub fn borrowing(&self, rules: &FallbackRules, service: &ServiceKey) -> Option<Borrowing> {
+        let drained = self.drains.map(|drains| Arc::clone(&drains.get()));
+        self.borrowing_with(rules, &drained.unwrap_or_default(), service)
+    }
+
+    /// The same if exactly these namespaces were drained.
+    pub fn borrowing_with(
+        &self,
+        rules: &FallbackRules,
+        drained: &DrainedNamespaces,
+        service: &ServiceKey,
+    ) -> Option<Borrowing> {
         let rule = rules.rule_for(service)?;
         let own = self.registry.service(service).map(|found| found.shown());
         let own = own.unwrap_or_else(|| Arc::new(self.registry.empty_view(service)));
-        Some(Borrowing::decide(rule, &own, *self))
+        Some(Borrowing::decide(rule, &own, *self, drained))
     }
 }
 
 impl Borrowing {
-    pub(super) fn decide(rule: &Arc<FallbackRule>, own: &ServiceView, lookup: SourceLists<'_>) -> Self {
-        let wanted = rule.min_instances as usize;
+    pub(super) fn decide(
+        rule: &Arc<FallbackRule>,
+        own: &ServiceView,
+        lookup: SourceLists<'_>,
+        drained: &DrainedNamespaces,
+    ) -> Self {
         let quarantines = lookup.registry.hidden_rows(own.service());
-        let mut n_usable = usable(own).take(wanted).count();
-        // Addresses that the list has already, or that an operator has taken out of service.
-        let mut excluded = BTreeSet::new();
-        if n_usable < wanted {
-            let settled = own
-                .instances()
-                .filter(|i| i.healthy || !i.enabled || i.weight <= 0.0);
-            excluded.extend(settled.map(|i| (i.ip.clone(), i.port)));
-            excluded.extend(quarantines.iter().map(|(rows, _)| (rows.ip.clone(), rows.port)));
-        }
-        let mut borrowed = Vec::new();
+        let borrower = Borrower {
+            own,
+            min_instances: rule.min_instances as usize,
+            quarantines: &quarantines,
+        };
+        let is_drained = drained.contains_key(&rule.namespace);
+        let meets_drain = is_drained || rule.sources.iter().any(|it| drained.contains_key(&it.namespace));
         let mut consulted = Vec::new();
         let mut lists = Vec::new();
-        let mut sources = rule.sources_of(own.service());
-        while n_usable < wanted
-            && let Some(source) = sources.next()
-        {
-            let list = lookup.list(&source);
-            let current = list.iter().filter(|list| list.freshness == Freshness::Current);
-            let offered = current.flat_map(|list| usable(&list.view));
-            let added = without(offered, &excluded);
-            excluded.extend(added.iter().map(|i| (i.ip.clone(), i.port)));
-            n_usable += added.len();
-            if !added.is_empty() {
-                borrowed.push((source.clone(), added));
+        let choice = {
+            let mut sources = rule.sources_of(own.service()).filter_map(|source| {
+                let list = lookup.list(&source);
+                consulted.push(source);
+                lists.push(list.clone());
+                list
+            });
+            match meets_drain && rule.has_remote_source() {
+                true => borrower.choose_around(drained, &Vec::from_iter(sources)),
+                false => borrower.choose(&mut sources),
             }
-            consulted.push(source);
-            lists.push(list);
-        }
-        let mut protection = None;
-        if n_usable == 0
-            && own.called(Selection::default()).next().is_none()
-            && let Some(found) = last_resort(&lists, &excluded)
-        {
-            borrowed.push((found.source, found.instances));
-            protection = found.protection;
-        }
-        let version_and_choice = |list: &SourceList| {
-            let lends = borrowed.iter().any(|(source, _)| source == list.view.service());
-            (list.view.version(), lends)
         };
+        let version_and_choice = |list: &SourceList| (list.view.version(), choice.borrows_from(list));
         let inputs = lists.iter().map(|list| list.as_ref().map(version_and_freshness));
         let choices = lists.iter().map(|list| list.as_ref().map(version_and_choice));
+        let crosses = lists
+            .iter()
+            .flatten()
+            .any(|list| list.is_remote() && choice.borrows_from(list));
+        let has_failed_over = crosses && !is_drained && usable(own).next().is_none();
         Borrowing {
-            version: version_of(rule, own, &quarantines, inputs),
-            list_version: version_of(rule, own, &quarantines, choices),
+            version: version_of(rule, own, &quarantines, drained, inputs),
+            list_version: version_of(rule, own, &quarantines, choice.remaining.is_some(), choices)
+                | if has_failed_over { FAILED_OVER } else { 0 },
             rule: rule.clone(),
-            borrowed,
-            protection,
+            borrowed: choice.borrowed,
+            remaining: choice.remaining,
+            unserved: choice.unserved,
+            protection: choice.protection,
             consulted,
         }
+    }
+
+    /// True when a drain has moved the callers from the own instances to another site.
+    pub fn has_moved(&self) -> bool {
+        self.remaining.is_some()
+    }
+
+    /// The clusters that a drain would empty, and because of which it does not apply to this service.
+    pub fn unserved_clusters(&self) -> &[SmolStr] {
+        &self.unserved
     }
 
     /// The caller's list; `None` when that is the own one.
@@ -123,7 +136,8 @@ impl Borrowing {
         if self.borrowed.is_empty() {
             return None;
         }
-        let instances = usable(own).chain(self.borrowed.iter().flat_map(|(_, instances)| instances));
+        let instances = own_part(own, self.remaining.as_deref())
+            .chain(self.borrowed.iter().flat_map(|(_, instances)| instances));
         let rows: Vec<_> = instances.map(|i| (i.row_key(), Some(i.clone()))).collect();
         Some(Arc::new(registry.empty_view(own.service()).changed(
             self.list_version,
@@ -131,50 +145,6 @@ impl Borrowing {
             self.protection,
         )))
     }
-}
-
-/// The first current source that is protected, else the first stale one with usable instances, else a stale protected one.
-fn last_resort(lists: &[Option<SourceList>], excluded: &BTreeSet<(SmolStr, u16)>) -> Option<LastResort> {
-    let views = |freshness: Freshness| {
-        let meant = lists
-            .iter()
-            .flatten()
-            .filter(move |list| list.freshness == freshness);
-        meant.map(|list| &*list.view)
-    };
-    let protected = |freshness: Freshness| {
-        views(freshness)
-            .filter(|view| view.is_protected())
-            .map(move |view| LastResort {
-                source: view.service().clone(),
-                instances: without(view.called(Selection::default()), excluded),
-                protection: view.protection(),
-            })
-    };
-    let stale = views(Freshness::Stale).map(|view| LastResort {
-        source: view.service().clone(),
-        instances: without(usable(view), excluded),
-        protection: None,
-    });
-    protected(Freshness::Current)
-        .chain(stale)
-        .chain(protected(Freshness::Stale))
-        .find(|found| !found.instances.is_empty())
-}
-
-/// By their real health, whatever a protection threshold shows.
-fn usable(view: &ServiceView) -> impl Iterator<Item = &Arc<Instance>> {
-    view.instances().filter(|instance| instance.is_usable())
-}
-
-fn without<'a>(
-    offered: impl Iterator<Item = &'a Arc<Instance>>,
-    excluded: &BTreeSet<(SmolStr, u16)>,
-) -> Vec<Arc<Instance>> {
-    offered
-        .filter(|i| !excluded.contains(&(i.ip.clone(), i.port)))
-        .cloned()
-        .collect()
 }
 
 /// What a decision rests on of one source.
@@ -187,11 +157,12 @@ pub(super) fn version_of(
     rule: &FallbackRule,
     own: &ServiceView,
     quarantines: &[(HiddenRows, Arc<Quarantine>)],
+    drains: impl Hash,
     sources: impl Iterator<Item = impl Hash>,
 ) -> u64 {
     let mut hasher = FixedState::default().build_hasher();
-    (rule, own.service(), own.version()).hash(&mut hasher);
+    (rule, own.service(), own.version(), drains).hash(&mut hasher);
     quarantines.iter().for_each(|(rows, _)| rows.hash(&mut hasher));
     sources.for_each(|source| source.hash(&mut hasher));
-    hasher.finish() | BORROWED
+    (hasher.finish() | BORROWED) & !FAILED_OVER
 }

@@ -4,6 +4,8 @@
 //! against the versions of the lists that it was made of, so no reader gets an old one, and writes renew nothing.
 
 mod borrowing;
+mod choice;
+mod drains;
 mod remote_views;
 mod rules;
 mod source_lists;
@@ -16,9 +18,12 @@ use foldhash::fast::FixedState;
 use rollcall_core::registry::RefTime;
 use rollcall_core::sync::{DashMap, Mutex};
 use rollcall_core::{Freshness, Metrics, Millis, Now, RemoteList, RemoteNamespace, ServiceKey, ServiceView};
+use rollcall_distro::Stage;
 
 pub use self::borrowing::Borrowing;
 use self::borrowing::{version_and_freshness, version_of};
+use self::drains::Drains;
+pub use self::drains::{DrainedNamespaces, is_drain_record};
 pub use self::remote_views::RemoteListingObserver;
 use self::remote_views::RemoteViews;
 pub use self::rules::{FallbackRule, FallbackRules, FallbackSource};
@@ -44,6 +49,7 @@ pub struct Fallbacks {
     /// True when the store had rules at the start of this process.
     had_stored_rules: AtomicBool,
     remote: RemoteViews,
+    drains: Drains,
     views: DashMap<ServiceKey, Arc<Mutex<KeptView>>, FixedState>,
     n_views: AtomicUsize,
     next_sweep: AtomicU64,
@@ -69,6 +75,7 @@ impl Fallbacks {
             is_used: AtomicBool::new(false),
             had_stored_rules: AtomicBool::new(false),
             remote: RemoteViews::default(),
+            drains: Drains::new(),
             views: DashMap::with_hasher(FixedState::with_seed(context.config.seed)),
             n_views: AtomicUsize::new(0),
             next_sweep: AtomicU64::new(0),
@@ -95,6 +102,7 @@ impl Fallbacks {
         SourceLists {
             registry: &self.context.registry,
             remote: Some(&self.remote),
+            drains: Some(&self.drains),
         }
     }
 
@@ -132,6 +140,38 @@ impl Fallbacks {
     /// Forgets the lists of a site's namespace, and pushes what that alters.
     pub fn remove_remote(&self, source: &RemoteNamespace, turn: &mut Turn<'_>) {
         turn.changes.extend(self.remote.remove(source));
+        self.mark_remote(source, false, turn);
+    }
+
+    /// Notes whether a site has drained its namespace, and pushes what that alters.
+    pub fn mark_remote(&self, source: &RemoteNamespace, is_drained: bool, turn: &mut Turn<'_>) {
+        let namespace = source.to_string();
+        if self.drains.mark_remote(&namespace, is_drained) {
+            let services = self.sources().entries(&namespace, None).into_iter();
+            turn.changes.extend(services.map(|(service, _)| service));
+        }
+    }
+
+    /// The namespaces that are drained now.
+    pub fn drained(&self) -> Arc<DrainedNamespaces> {
+        Arc::clone(&self.drains.get())
+    }
+
+    /// True while this namespace, which may be qualified, is drained.
+    pub fn is_drained(&self, namespace: &str) -> bool {
+        self.drains.get().contains_key(namespace)
+    }
+
+    pub(crate) fn store_drain(&self, namespace: &str, until: Option<Millis>, turn: &mut Turn<'_>) {
+        self.drains.store(&self.context.registry, namespace, until, turn);
+    }
+
+    /// Applies the records of drains, and their ends. Returns true when lists may have changed.
+    pub(crate) fn follow_drains(&self, turn: &mut Turn<'_>) -> bool {
+        // A node that is behind may have missed a prolongation, which its removal would undo.
+        let engine = &self.context.engine;
+        let is_current = engine.stage(turn.now) == Stage::Serving && engine.is_confirmed();
+        self.drains.follow(&self.context.registry, is_current, turn)
     }
 
     /// Notes the rules that a starting node finds in the store.
@@ -217,8 +257,17 @@ impl Fallbacks {
         let sources = consulted
             .iter()
             .map(|source| lookup.list(source).as_ref().map(version_and_freshness));
-        if *version != version_of(rule, own, &registry.hidden_rows(own.service()), sources) {
-            let borrowing = Borrowing::decide(rule, own, lookup);
+        let drained = self.drains.get();
+        if *version
+            != version_of(
+                rule,
+                own,
+                &registry.hidden_rows(own.service()),
+                &**drained,
+                sources,
+            )
+        {
+            let borrowing = Borrowing::decide(rule, own, lookup, &drained);
             kept.borrowed = borrowing.view(own, registry);
             kept.decided = (borrowing.consulted, borrowing.version);
         }
@@ -228,6 +277,11 @@ impl Fallbacks {
 /// True of the version of a caller's list that has borrowed instances.
 pub(crate) fn is_borrowed(version: u64) -> bool {
     version & borrowing::BORROWED != 0
+}
+
+/// True of the version of a caller's list that has no own instance, and some of another site, without a drain.
+pub(crate) fn has_failed_over(version: u64) -> bool {
+    version & borrowing::FAILED_OVER != 0
 }
 
 impl Component for Fallbacks {

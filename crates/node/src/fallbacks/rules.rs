@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rollcall_core::ServiceKey;
 use rollcall_core::registry::Catalog;
+use rollcall_core::{RemoteNamespace, ServiceKey};
 use smol_str::SmolStr;
 
 /// A place from which services are borrowed.
@@ -40,6 +40,13 @@ impl FallbackRule {
             ServiceKey::new(&source.namespace, group, service.name())
         });
         keys.filter(move |key| key != service)
+    }
+
+    /// True when a source is at another site.
+    pub fn has_remote_source(&self) -> bool {
+        self.sources
+            .iter()
+            .any(|source| RemoteNamespace::is_qualified(&source.namespace))
     }
 
     fn covers(&self, service: &ServiceKey) -> bool {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rollcall_core::{Freshness, Registry, RemoteNamespace, ServiceKey, ServiceView};
 
+use crate::fallbacks::drains::Drains;
 use crate::fallbacks::remote_views::{RemoteSource, RemoteViews};
 use crate::fallbacks::rules::FallbackRules;
 
@@ -16,12 +17,20 @@ pub struct SourceLists<'a> {
     pub(super) registry: &'a Registry,
     /// `None` to see local sources only.
     pub(super) remote: Option<&'a RemoteViews>,
+    pub(super) drains: Option<&'a Drains>,
 }
 
 /// A list and its freshness, of the same moment.
+#[derive(Clone)]
 pub(super) struct SourceList {
     pub(super) view: Arc<ServiceView>,
     pub(super) freshness: Freshness,
+}
+
+impl SourceList {
+    pub(super) fn is_remote(&self) -> bool {
+        RemoteNamespace::is_qualified(self.view.service().namespace())
+    }
 }
 
 impl SourceLists<'_> {

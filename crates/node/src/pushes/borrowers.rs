@@ -2,7 +2,7 @@
 
 use rollcall_core::ServiceKey;
 
-use crate::fallbacks::{FallbackRules, is_borrowed};
+use crate::fallbacks::FallbackRules;
 use crate::pushes::Pushes;
 use crate::turn::Turn;
 
@@ -25,10 +25,15 @@ impl Pushes {
             .extend(subscribed.filter(|service| former.rule_for(service) != rules.rule_for(service)));
     }
 
-    /// The number of subscribed lists that have borrowed instances.
-    pub(super) fn n_borrowed(&self) -> usize {
+    /// Pushes the lists that a drain may have changed.
+    pub(crate) fn drains_changed(&self, turn: &mut Turn<'_>) {
+        self.rules_changed(&FallbackRules::default(), &self.fallbacks.rules(), turn);
+    }
+
+    /// The number of subscribed lists with borrowed instances whose version passes a test.
+    pub(super) fn n_borrowed(&self, is_meant: fn(u64) -> bool) -> usize {
         match self.fallbacks.is_used() {
-            true => self.topics.sum(|topic| usize::from(is_borrowed(topic.version))),
+            true => self.topics.sum(|topic| usize::from(is_meant(topic.version))),
             false => 0,
         }
     }

@@ -2,6 +2,7 @@
 
 use rollcall_core::Metrics;
 
+use crate::fallbacks::{has_failed_over, is_borrowed};
 use crate::pushes::Pushes;
 use crate::pushes::merging::Topic;
 
@@ -38,7 +39,12 @@ impl Pushes {
         out.gauge(
             "rollcall_lists_borrowed",
             "Subscribed lists that have instances of a fallback",
-            self.n_borrowed(),
+            self.n_borrowed(is_borrowed),
+        );
+        out.gauge(
+            "rollcall_lists_failed_over",
+            "Subscribed lists that have instances of another site and no own ones, outside drained namespaces",
+            self.n_borrowed(has_failed_over),
         );
         let n_unacked = |topic: &Topic| {
             let subscribers = topic.subscribers.iter();

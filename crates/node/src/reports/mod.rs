@@ -161,6 +161,16 @@ impl Reports {
         })
     }
 
+    /// True for one grace period after any start of the whole cluster, also with a disk snapshot.
+    pub fn is_in_start_grace(&self, now: Now) -> bool {
+        self.context.engine.is_in_start_grace(now)
+    }
+
+    /// The time in which all providers that live register again.
+    pub fn longest_grace(&self) -> Millis {
+        self.context.engine.longest_grace()
+    }
+
     /// Why this node leaves its services to other members, if it does.
     pub fn impairment(&self) -> Option<Impairment> {
         self.context.engine.impairment()

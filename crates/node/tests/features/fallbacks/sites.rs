@@ -13,21 +13,21 @@ use rollcall_node::{MissingData, NodeError};
 use super::cold_start::started;
 use super::*;
 
-const WEST: &str = "prod@west";
+pub(super) const WEST: &str = "prod@west";
 const EMPTY: [u16; 0] = [];
 
 impl World {
-    fn receive(&self, source: &str, lists: Vec<RemoteList>, freshness: Freshness) {
+    pub(super) fn receive(&self, source: &str, lists: Vec<RemoteList>, freshness: Freshness) {
         let source = RemoteNamespace::parse(source).unwrap();
         self.alone
             .call(|node, turn| node.fallbacks.update_remote(&source, lists, freshness, turn));
     }
 
-    fn west_has(&self, ports: &[u16]) {
+    pub(super) fn west_has(&self, ports: &[u16]) {
         self.receive(WEST, vec![list(ports)], Current);
     }
 
-    fn west_becomes(&self, freshness: Freshness) {
+    pub(super) fn west_becomes(&self, freshness: Freshness) {
         self.receive(WEST, Vec::new(), freshness);
     }
 
@@ -55,7 +55,7 @@ impl World {
     }
 }
 
-fn list(ports: &[u16]) -> RemoteList {
+pub(super) fn list(ports: &[u16]) -> RemoteList {
     RemoteList {
         group: "G".into(),
         name: "orders".into(),
@@ -68,7 +68,7 @@ fn list(ports: &[u16]) -> RemoteList {
 }
 
 /// `prod` has no instance, and its subscriber has got the ports 1 and 2 of west.
-fn failed_over(min_instances: u32) -> World {
+pub(super) fn failed_over(min_instances: u32) -> World {
     let mut world = World::new(&[FallbackRule {
         min_instances,
         ..rule("prod", WEST)
@@ -79,7 +79,7 @@ fn failed_over(min_instances: u32) -> World {
     world
 }
 
-fn west_before(source: &str) -> World {
+pub(super) fn west_before(source: &str) -> World {
     let mut both = rule("prod", WEST);
     both.sources.extend(rule("prod", source).sources);
     World::new(&[both])

@@ -1,0 +1,204 @@
+//! Chooses the instances of a caller's list among the own ones and those of the sources.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rollcall_core::registry::{HiddenRows, Quarantine};
+use rollcall_core::{Freshness, Instance, Selection, ServiceKey, ServiceView};
+use smol_str::SmolStr;
+
+use crate::fallbacks::drains::DrainedNamespaces;
+use crate::fallbacks::source_lists::SourceList;
+
+type Addresses = BTreeSet<(SmolStr, u16)>;
+
+/// A service for which instances are chosen.
+pub(super) struct Borrower<'a> {
+    pub(super) own: &'a ServiceView,
+    pub(super) min_instances: usize,
+    pub(super) quarantines: &'a [(HiddenRows, Arc<Quarantine>)],
+}
+
+/// The instances of a caller's list.
+#[derive(Default)]
+pub(super) struct Choice {
+    /// The own instances that a drain leaves in the list; `None` for all.
+    pub(super) remaining: Option<Vec<Arc<Instance>>>,
+    pub(super) borrowed: Vec<(ServiceKey, Vec<Arc<Instance>>)>,
+    pub(super) protection: Option<f64>,
+    /// The clusters that a drain would empty, and because of which it does not apply.
+    pub(super) unserved: Vec<SmolStr>,
+}
+
+/// What one source lends to callers that would have nothing to call.
+struct LastResort {
+    source: ServiceKey,
+    instances: Vec<Arc<Instance>>,
+    protection: Option<f64>,
+}
+
+impl Borrower<'_> {
+    /// The choice without regard to drains. Reads only as many sources as it needs.
+    pub(super) fn choose(&self, sources: &mut dyn Iterator<Item = SourceList>) -> Choice {
+        let mut consulted = Vec::new();
+        let mut choice = self.top_up(true, &mut sources.inspect(|list| consulted.push(list.clone())));
+        if choice.borrowed.is_empty()
+            && self.own.called(Selection::default()).next().is_none()
+            && let Some(found) = self.last_resort(&consulted)
+        {
+            choice.borrowed.push((found.source, found.instances));
+            choice.protection = found.protection;
+        }
+        choice
+    }
+
+    /// Leaves out all drained instances, or else those of other sites, unless a cluster would lose its last instance.
+    pub(super) fn choose_around(&self, drained: &DrainedNamespaces, sources: &[SourceList]) -> Choice {
+        let is_drained = |view: &ServiceView| drained.contains_key(view.service().namespace());
+        let keeps_own = !is_drained(self.own);
+        let ordinary = self.choose(&mut sources.iter().cloned());
+        let needed = self.clusters(&ordinary);
+        if needed.is_empty() {
+            return ordinary;
+        }
+        let undrained = sources.iter().filter(|list| !is_drained(&list.view));
+        let mut moved = self.top_up(
+            keeps_own,
+            &mut undrained.filter(|list| keeps_own || list.is_remote()).cloned(),
+        );
+        moved.remaining = (!keeps_own).then(|| self.shared(&moved, sources));
+        let unserved = Vec::from_iter(needed.difference(&self.clusters(&moved)).cloned());
+        if unserved.is_empty() {
+            return moved;
+        }
+        let near = sources
+            .iter()
+            .filter(|list| !list.is_remote() || !is_drained(&list.view));
+        let near = self.top_up(true, &mut near.cloned());
+        let suffices = needed.is_subset(&self.clusters(&near));
+        Choice {
+            unserved,
+            ..if suffices { near } else { ordinary }
+        }
+    }
+
+    /// Adds whole current sources until there are enough usable instances.
+    fn top_up(&self, keeps_own: bool, sources: &mut dyn Iterator<Item = SourceList>) -> Choice {
+        let mut choice = Choice::default();
+        let mut n_usable = usable(self.own)
+            .filter(|_| keeps_own)
+            .take(self.min_instances)
+            .count();
+        let mut listed = Addresses::new();
+        if keeps_own && n_usable < self.min_instances {
+            listed.extend(usable(self.own).map(address));
+        }
+        while n_usable < self.min_instances
+            && let Some(list) = sources.next()
+        {
+            let offered = usable(&list.view).filter(|_| list.freshness == Freshness::Current);
+            let added = self.allowed(&list, offered.filter(|it| !listed.contains(&address(it))));
+            listed.extend(added.iter().map(address));
+            n_usable += added.len();
+            if !added.is_empty() {
+                choice.borrowed.push((list.view.service().clone(), added));
+            }
+        }
+        choice
+    }
+
+    /// The first current source that is protected, else the first stale one with usable instances, else a stale protected one.
+    fn last_resort(&self, lists: &[SourceList]) -> Option<LastResort> {
+        let with = |freshness: Freshness| lists.iter().filter(move |list| list.freshness == freshness);
+        let protected = |freshness: Freshness| {
+            with(freshness)
+                .filter(|list| list.view.is_protected())
+                .map(move |list| LastResort {
+                    source: list.view.service().clone(),
+                    instances: self.allowed(list, list.view.called(Selection::default())),
+                    protection: list.view.protection(),
+                })
+        };
+        let stale = with(Freshness::Stale).map(|list| LastResort {
+            source: list.view.service().clone(),
+            instances: self.allowed(list, usable(&list.view)),
+            protection: None,
+        });
+        protected(Freshness::Current)
+            .chain(stale)
+            .chain(protected(Freshness::Stale))
+            .find(|found| !found.instances.is_empty())
+    }
+
+    /// Leaves out the addresses that an operator has taken out of service. Another site cannot overrule a health check either.
+    fn allowed<'a>(
+        &self,
+        source: &SourceList,
+        offered: impl Iterator<Item = &'a Arc<Instance>>,
+    ) -> Vec<Arc<Instance>> {
+        let fails_check = |it: &Instance| it.is_persistent && !it.healthy && source.is_remote();
+        let barred = self
+            .own
+            .instances()
+            .filter(|it| !it.enabled || it.weight <= 0.0 || fails_check(it));
+        let mut barred: Addresses = barred.map(address).collect();
+        barred.extend(
+            self.quarantines
+                .iter()
+                .map(|(rows, _)| (rows.ip.clone(), rows.port)),
+        );
+        offered
+            .filter(|it| !barred.contains(&address(it)))
+            .cloned()
+            .collect()
+    }
+
+    /// The own persistent instances that a lending site also has, but does not lend. They belong to neither site.
+    fn shared(&self, moved: &Choice, sources: &[SourceList]) -> Vec<Arc<Instance>> {
+        let lent: Addresses = moved.lent().map(address).collect();
+        let lenders = sources.iter().filter(|list| moved.borrows_from(list));
+        let known: Addresses = lenders
+            .flat_map(|list| list.view.instances())
+            .map(address)
+            .collect();
+        usable(self.own)
+            .filter(|it| it.is_persistent && known.contains(&address(it)) && !lent.contains(&address(it)))
+            .cloned()
+            .collect()
+    }
+
+    fn clusters(&self, choice: &Choice) -> BTreeSet<SmolStr> {
+        let listed = own_part(self.own, choice.remaining.as_deref()).chain(choice.lent());
+        listed.map(|it| it.cluster.clone()).collect()
+    }
+}
+
+impl Choice {
+    pub(super) fn borrows_from(&self, list: &SourceList) -> bool {
+        self.borrowed
+            .iter()
+            .any(|(source, _)| source == list.view.service())
+    }
+
+    fn lent(&self) -> impl Iterator<Item = &Arc<Instance>> {
+        self.borrowed.iter().flat_map(|(_, instances)| instances)
+    }
+}
+
+/// The own instances in a list that has borrowed ones. See [`Choice::remaining`].
+pub(super) fn own_part<'a>(
+    own: &'a ServiceView,
+    remaining: Option<&'a [Arc<Instance>]>,
+) -> impl Iterator<Item = &'a Arc<Instance>> {
+    let all = usable(own).filter(move |_| remaining.is_none());
+    all.chain(remaining.unwrap_or_default())
+}
+
+/// By their real health, whatever a protection threshold shows.
+pub(super) fn usable(view: &ServiceView) -> impl Iterator<Item = &Arc<Instance>> {
+    view.instances().filter(|instance| instance.is_usable())
+}
+
+fn address(instance: &Arc<Instance>) -> (SmolStr, u16) {
+    (instance.ip.clone(), instance.port)
+}
