@@ -12,10 +12,18 @@ use crate::Json;
 /// The number of buckets. That of a service is XXH3-64 of `GROUP@@NAME`, modulo this number.
 pub const N_BUCKETS: usize = 1024;
 
+/// The header of a poll that asks for buckets also beside `unready`.
+pub const ACCEPT_UNREADY: &str = "rollcall-accept-unready";
+/// The header of a poll whose reader heeds [`DRAINED`].
+pub const ACCEPT_DRAINED: &str = "rollcall-accept-drained";
+/// The header of a response whose namespace is drained.
+pub const DRAINED: &str = "rollcall-drained";
+
 crate::endpoints! {
     /// Gives another site the lists of a namespace that differ from those that it has. Changes nothing.
     ///
-    /// It has the services that the caller may read, without borrowed instances.
+    /// It has the services that the caller may read, without borrowed instances. `Accept-Encoding: gzip` is honoured. The
+    /// response for a drained namespace has the header `Rollcall-Drained`; readers that heed it send `Rollcall-Accept-Drained`.
     PollLists: POST "lists" (ListsQuery, Json<ListsRequest>) -> Json<ListsResponse>;
 }
 
@@ -40,7 +48,7 @@ pub struct ListsRequest {
     pub probe: bool,
 }
 
-/// The buckets that differ. It has either `buckets` or `unready`.
+/// The buckets that differ. Only a poll with the header `Rollcall-Accept-Unready` can get both `buckets` and `unready`.
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -52,7 +60,7 @@ pub struct ListsResponse {
     pub node: Option<String>,
     /// The production mark of the namespace.
     pub production: bool,
-    /// Why the sender gives no lists now.
+    /// Why the sender cannot vouch for its lists now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unready: Option<ListsUnready>,
     /// The buckets that replace the reader's, by index.
@@ -63,14 +71,14 @@ pub struct ListsResponse {
     pub more: bool,
 }
 
-/// Why the lists of a sender may be incomplete.
+/// Why the lists of a sender may be wrong.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ListsUnready {
-    /// Its cluster has just started, and providers may still register.
+    /// Its cluster has just started or ended an import, and providers may still register.
     Providers,
-    /// It has not got the replicated store yet.
+    /// Its replica of the store may be old, or its cluster awaits an import.
     Store,
     /// It is starting, stopping or cut off from its members. Also stands for the reasons of later releases.
     #[serde(other)]

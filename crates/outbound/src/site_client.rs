@@ -2,30 +2,39 @@
 //!
 //! Names are checked as they are resolved, so a connection goes to the very address that was checked.
 
+use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::error::Error;
-use std::io;
+use std::future::{Ready, ready};
+use std::io::{self, Read};
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
+use flate2::read::MultiGzDecoder;
 use futures_util::future::BoxFuture;
-use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
-use http::{HeaderValue, Request};
+use http::header::{ACCEPT_ENCODING, AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, USER_AGENT};
+use http::{HeaderValue, Request, Response, Uri};
 use http_body_util::BodyExt;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::client::legacy::connect::dns::Name;
 use hyper_util::rt::TokioExecutor;
+use parking_lot::Mutex;
 use rollcall_core::model::host::ip_of;
+use rollcall_net::resolver::Resolver;
 use rollcall_net::tls::files::TlsError;
 use rollcall_net::tls::trust::{authority_config, command_config};
 use rollcall_platform::destinations::Destinations;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_settings::tls::CommandTls;
 use tokio::time::timeout;
-use tower::util::{ServiceFn, service_fn};
+use tower::Service;
 use url::Url;
 
+use crate::address_order::AddressOrder;
 use crate::http_client::UNTRUSTED;
 
 /// Longest wait for the head of a response, and for each part of its body.
@@ -35,9 +44,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Longest URL, in bytes.
 const MAX_URL: usize = 512;
 
-type Lookup = BoxFuture<'static, Result<std::vec::IntoIter<SocketAddr>, SiteError>>;
-type Resolver = fn(Name) -> Lookup;
-type Connector = HttpsConnector<HttpConnector<ServiceFn<Resolver>>>;
+type Connector = HttpsConnector<HttpConnector<CheckedNames>>;
 
 /// Why a site cannot be asked, or has not responded. No text has the token, or the credentials of a URL.
 #[derive(Debug, thiserror::Error)]
@@ -76,7 +83,7 @@ pub enum SiteError {
 pub struct ResponseLimits {
     /// The longest time.
     pub time: Duration,
-    /// The largest body.
+    /// The largest body, both packed and unpacked.
     pub n_bytes: usize,
 }
 
@@ -114,11 +121,49 @@ fn check_address(ip: IpAddr) -> Result<(), SiteError> {
         .ok_or(SiteError::NotAllowed(ip))
 }
 
-fn resolve(name: Name) -> Lookup {
-    Box::pin(async move {
-        let found = tokio::net::lookup_host((name.as_str().to_owned(), 0)).await;
-        allowed(found.map_err(SiteError::Lookup)?.collect()).map(Vec::into_iter)
-    })
+/// The allowed addresses of each host. The connector looks nothing up itself, so its time-outs never include a name server.
+#[derive(Clone, Default)]
+struct CheckedNames(Arc<Mutex<BTreeMap<String, CheckedName>>>);
+
+#[derive(Default)]
+struct CheckedName {
+    order: AddressOrder,
+    /// False when the next request must look the name up.
+    is_fresh: bool,
+}
+
+impl CheckedNames {
+    async fn look_up(&self, host: &str) -> Result<(), SiteError> {
+        if self.0.lock().get(host).is_some_and(|name| name.is_fresh) {
+            return Ok(());
+        }
+        let found = Resolver::system().look_up(host, 0).await;
+        let found = allowed(found.map_err(|error| SiteError::Lookup(error.cause()))?)?;
+        let mut names = self.0.lock();
+        let name = names.entry(host.to_owned()).or_default();
+        name.order.update(found);
+        name.is_fresh = true;
+        Ok(())
+    }
+}
+
+impl Service<Name> for CheckedNames {
+    type Response = std::vec::IntoIter<SocketAddr>;
+    type Error = Infallible;
+    type Future = Ready<Result<Self::Response, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, host: Name) -> Self::Future {
+        let addresses = self
+            .0
+            .lock()
+            .get(host.as_str())
+            .map(|name| name.order.addresses());
+        ready(Ok(addresses.unwrap_or_default().into_iter()))
+    }
 }
 
 /// A machine's name often has a link-local address beside its usable ones.
@@ -133,6 +178,7 @@ fn allowed(mut addresses: Vec<SocketAddr>) -> Result<Vec<SocketAddr>, SiteError>
 
 /// The client for one site.
 pub struct SiteClient {
+    names: CheckedNames,
     connector: Connector,
     client: Client<Connector, String>,
     authorization: Option<HeaderValue>,
@@ -145,7 +191,8 @@ impl SiteClient {
     /// [`SiteError::Token`], [`SiteError::Authority`].
     pub fn new(token: Option<&str>, ca: Option<&str>) -> Result<Self, SiteError> {
         let tls = ca.map_or_else(|| command_config(&CommandTls::default()), authority_config)?;
-        let mut tcp = HttpConnector::new_with_resolver(service_fn(resolve as Resolver));
+        let names = CheckedNames::default();
+        let mut tcp = HttpConnector::new_with_resolver(names.clone());
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
@@ -153,41 +200,65 @@ impl SiteClient {
         let connector = connector.enable_http1().wrap_connector(tcp);
         Ok(SiteClient {
             client: new_pool(&connector),
+            names,
             connector,
             authorization: token.map(bearer).transpose()?,
         })
     }
 
-    /// Closes the kept connections.
+    /// Closes the kept connections. The next requests look their names up again.
     pub fn disconnect(&mut self) {
         self.client = new_pool(&self.connector);
+        for name in self.names.0.lock().values_mut() {
+            name.is_fresh = false;
+        }
     }
 
-    /// Posts JSON to a URL that begins with a result of [`normalize_url`].
+    /// Lets the next connection to the host of `url` begin with another of its addresses.
+    pub fn rotate_addresses(&self, url: &str) {
+        let url = url.parse::<Uri>().unwrap_or_default();
+        if let Some(name) = self.names.0.lock().get_mut(url.host().unwrap_or_default()) {
+            name.order.rotate();
+        }
+    }
+
+    /// Posts JSON to a URL that begins with a result of [`normalize_url`]. Each of `flags` is a header with the value `true`.
     ///
     /// # Errors
     /// The reason why there is no whole response within the limits.
     #[inline(never)]
-    pub fn post(
-        &self,
+    pub fn send<'a>(
+        &'a self,
         url: String,
+        flags: &'a [&'a str],
         json: String,
         limits: ResponseLimits,
-    ) -> BoxFuture<'_, Result<SiteResponse, SiteError>> {
+    ) -> BoxFuture<'a, Result<Response<Vec<u8>>, SiteError>> {
         Box::pin(async move {
             let request = Request::post(url)
                 .header(CONTENT_TYPE, "application/json")
+                .header(ACCEPT_ENCODING, "gzip")
                 .header(USER_AGENT, "Rollcall");
+            let request = flags
+                .iter()
+                .fold(request, |request, flag| request.header(*flag, "true"));
             let mut request = request.body(json).map_err(|_| SiteError::NoUrl)?;
             request
                 .headers_mut()
                 .extend(self.authorization.clone().map(|value| (AUTHORIZATION, value)));
+            self.names
+                .look_up(request.uri().host().ok_or(SiteError::NoUrl)?)
+                .await?;
             let response = timeout(limits.time, self.exchange(request, limits.n_bytes)).await;
             response.unwrap_or(Err(SiteError::Slow(limits.time)))
         })
     }
 
-    async fn exchange(&self, request: Request<String>, max_bytes: usize) -> Result<SiteResponse, SiteError> {
+    async fn exchange(
+        &self,
+        request: Request<String>,
+        max_bytes: usize,
+    ) -> Result<Response<Vec<u8>>, SiteError> {
         let response = timeout(IDLE_TIMEOUT, self.client.request(request))
             .await
             .map_err(|_| SiteError::Silent)?;
@@ -206,10 +277,11 @@ impl SiteClient {
             }
             body.extend_from_slice(&data);
         }
-        Ok(SiteResponse {
-            status: head.status.as_u16(),
-            body,
-        })
+        let encoding = head.headers.get(CONTENT_ENCODING);
+        if encoding.is_some_and(|name| name.as_bytes().eq_ignore_ascii_case(b"gzip")) {
+            body = unpack(&body, max_bytes)?;
+        }
+        Ok(Response::from_parts(head, body))
     }
 }
 
@@ -226,16 +298,24 @@ fn bearer(token: &str) -> Result<HeaderValue, SiteError> {
     Ok(value)
 }
 
+fn unpack(packed: &[u8], max_bytes: usize) -> Result<Vec<u8>, SiteError> {
+    let mut body = Vec::new();
+    let mut decoder = MultiGzDecoder::new(packed).take((max_bytes as u64).saturating_add(1));
+    match decoder.read_to_end(&mut body) {
+        Ok(n_bytes) if n_bytes > max_bytes => Err(SiteError::TooLarge(max_bytes)),
+        Ok(_) => Ok(body),
+        Err(error) => Err(SiteError::Transport(format!(
+            "the response is no valid gzip ({error})"
+        ))),
+    }
+}
+
 fn failure(error: &(dyn Error + 'static)) -> SiteError {
-    let mut causes = std::iter::successors(Some(error), |&cause| cause.source());
     let text = root_cause(error).to_string();
-    match causes.find_map(|cause| cause.downcast_ref::<SiteError>()) {
-        Some(SiteError::NotAllowed(ip)) => SiteError::NotAllowed(*ip),
-        // Another CA with the same name gives a bad signature.
-        _ if UNTRUSTED.iter().any(|name| text.contains(name)) || text.contains("BadSignature") => {
-            SiteError::Untrusted
-        }
-        _ => SiteError::Transport(text.chars().take(300).collect()),
+    // Another CA with the same name gives a bad signature.
+    match UNTRUSTED.iter().any(|name| text.contains(name)) || text.contains("BadSignature") {
+        true => SiteError::Untrusted,
+        false => SiteError::Transport(text.chars().take(300).collect()),
     }
 }
 
@@ -259,6 +339,18 @@ mod tests {
         ] {
             assert!(!normalize_url(text).unwrap_err().to_string().contains("s3cret"));
         }
+    }
+
+    #[test]
+    fn gzip_must_be_whole_and_within_the_limit() {
+        let mut packed = Vec::new();
+        flate2::read::GzEncoder::new(&[7; 5000][..], flate2::Compression::fast())
+            .read_to_end(&mut packed)
+            .unwrap();
+        assert_eq!(unpack(&packed, 5000).unwrap(), [7; 5000]);
+        assert!(matches!(unpack(&packed, 4999), Err(SiteError::TooLarge(_))));
+        packed.pop();
+        assert!(matches!(unpack(&packed, 5000), Err(SiteError::Transport(_))));
     }
 
     #[test]

@@ -48,6 +48,8 @@ fn former_names_lead_to_the_renamed_items() {
     let _ = [Switches::heeded, Switches::effective];
     let _ = [Executor::set_copy, Executor::set_disk_snapshot];
     let _ = [Executor::copy, Executor::disk_snapshot];
+    let _ = rollcall_app::site_polls::respond;
+    let _ = rollcall_outbound::site_client::SiteClient::post;
     let _ = |engine: &Engine| -> Vec<disk_format::CopyPart> {
         engine.copy_all().chain(engine.copy_services(&[])).collect()
     };

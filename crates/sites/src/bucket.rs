@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use rollcall_api_types::site_polls::{ListsBucket, N_BUCKETS, PolledInstance, PolledService};
+use rollcall_api_types::site_polls::{ListsBucket, ListsUnready, N_BUCKETS, PolledInstance, PolledService};
 use rollcall_core::registry::WriteRules;
 use rollcall_core::{Instance, Limits, Metadata, RemoteList, limits};
 use xxhash_rust::xxh3::xxh3_64;
@@ -76,7 +76,7 @@ impl Bucket {
                 Ok(mut instance) => {
                     pool.insert(instance.metadata.clone());
                     instance.metadata = pool.get(&instance.metadata).cloned().unwrap_or_default();
-                    self.n_bytes += instance.size() + PAIR_BYTES * instance.metadata.len();
+                    self.n_bytes += bytes_of(&instance);
                     instances.push(Arc::new(instance));
                 }
                 Err(reason) => self.skip(
@@ -110,10 +110,57 @@ impl Bucket {
 
     /// This bucket's list of the same service.
     pub(crate) fn find(&self, list: &RemoteList) -> Option<&RemoteList> {
-        let found = self
-            .lists
-            .binary_search_by(|it| (&it.group, &it.name).cmp(&(&list.group, &list.name)));
-        self.lists.get(found.ok()?)
+        self.lists.get(self.position(list).ok()?)
+    }
+
+    fn position(&self, list: &RemoteList) -> Result<usize, usize> {
+        self.lists
+            .binary_search_by(|it| (&it.group, &it.name).cmp(&(&list.group, &list.name)))
+    }
+
+    /// Adds the usable instances of `former` that a sender with this doubt cannot remove: all that it lacks while providers
+    /// return, and otherwise those of each cluster that would be left without one.
+    pub(crate) fn keep_from(&mut self, former: &Bucket, doubt: ListsUnready) {
+        let polled_digest = self.digest;
+        for known in &former.lists {
+            let polled = self.find(known).map_or(&[][..], |list| &list.instances);
+            let usable = polled.iter().filter(|it| it.is_usable());
+            let served: HashSet<_> = usable.map(|it| &it.cluster).collect();
+            let is_awaited = |it: &Instance| {
+                doubt == ListsUnready::Providers
+                    && polled
+                        .binary_search_by_key(&it.row_key(), |other| other.row_key())
+                        .is_err()
+            };
+            let mut kept = known.instances.clone();
+            kept.retain(|it| it.is_usable() && (!served.contains(&it.cluster) || is_awaited(it)));
+            if !kept.is_empty() {
+                self.put(known, kept);
+                // No sender has this content, so each poll fetches the bucket again.
+                self.digest = !polled_digest;
+            }
+        }
+    }
+
+    /// Adds instances to the list of a service, in place of those with the same row keys.
+    fn put(&mut self, service: &RemoteList, mut instances: Vec<Arc<Instance>>) {
+        let at = self.position(service).unwrap_or_else(|at| {
+            let empty = RemoteList {
+                instances: Vec::new(),
+                ..service.clone()
+            };
+            self.n_bytes += SERVICE_BYTES;
+            self.lists.insert(at, empty);
+            at
+        });
+        let listed = &mut self.lists[at].instances;
+        self.n_bytes += instances.iter().map(|it| bytes_of(it)).sum::<usize>();
+        self.n_instances -= listed.len();
+        instances.append(listed);
+        instances.sort_by_key(|instance| instance.row_key());
+        instances.dedup_by_key(|instance| instance.row_key());
+        self.n_instances += instances.len();
+        *listed = instances;
     }
 
     /// Takes unchanged instances from `former`, since the node keeps those.
@@ -131,6 +178,10 @@ impl Bucket {
             }
         }
     }
+}
+
+fn bytes_of(instance: &Instance) -> usize {
+    instance.size() + PAIR_BYTES * instance.metadata.len()
 }
 
 fn check_service(service: &PolledService) -> Result<(), String> {

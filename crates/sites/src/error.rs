@@ -2,6 +2,9 @@
 
 use rollcall_api_types::site_polls::ListsUnready;
 
+/// The size of the largest poll, in KB.
+pub(crate) const MAX_POLL_KB: usize = 20;
+
 /// Why a URL has given no lists.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[allow(missing_docs)] // Each is described by its text.
@@ -18,7 +21,9 @@ pub enum PollError {
     Forbidden(String),
     #[error("the site has no namespace {0} (404); check the id, or create the namespace there")]
     UnknownNamespace(String),
-    #[error("this is an older Rollcall, which cannot be read as a site; upgrade it to 0.6.0 or later")]
+    #[error(
+        "the path of the URL is wrong (give none, or the context path), or this is an older Rollcall; upgrade that to 0.6.0 or later"
+    )]
     OlderRollcall,
     #[error("the site refuses with status {status}: {message}")]
     Refused { status: u16, message: String },
@@ -31,7 +36,7 @@ pub enum PollError {
     )]
     LoginPage(u16),
     #[error(
-        "the response ({0}) is not Rollcall's; check the port and the path. Nacos cannot be a site: use `rollcall bridge` for it"
+        "the response ({0}) is not Rollcall's; check the port and the path, and that any proxy allows bodies of {MAX_POLL_KB} KB. Nacos cannot be a site: use `rollcall bridge` for it"
     )]
     NotRollcall(u16),
     #[error("the response has status {0}; check the site's nodes, and any proxy before them")]
@@ -53,10 +58,10 @@ pub enum PollError {
 fn unready_text(reason: ListsUnready) -> &'static str {
     match reason {
         ListsUnready::Providers => {
-            "the site has just started and awaits its providers; just wait, its lists normally come within a minute"
+            "the site has just started or ended an import, and awaits its providers; its lists are normally current within a minute"
         }
         ListsUnready::Store => {
-            "the node awaits its store; wait, and run `rollcall status` there if this lasts"
+            "the node's store is behind, lacks a leader or awaits an import; run `rollcall status` there if this lasts"
         }
         ListsUnready::Unconfirmed => {
             "the node is starting, stopping or has unconfirmed lists; wait, and run `rollcall status` there if this lasts"

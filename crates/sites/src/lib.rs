@@ -2,7 +2,11 @@
 
 pub mod bucket;
 pub mod error;
+mod known_cluster;
 pub mod reader;
 pub mod response;
 pub mod saved;
+mod schedule;
 pub mod sender;
+#[cfg(test)]
+mod vouching_tests;

@@ -1,5 +1,8 @@
 //! The reader's decisions for one namespace of a site: which URL to poll and when, which lists to hold, and how they count.
 //!
+//! Lists are current only if a node of the known cluster vouches for them. Once they are stale, those of an unready node are
+//! better than older ones, but they stay stale and empty nothing.
+//!
 //! Buckets are staged until a response comes without `more`, so a failure changes no list. They outlast the failure, so a
 //! bad link still makes progress: the next poll compares them like all others. All times are monotonic.
 
@@ -11,18 +14,26 @@ use rollcall_core::{Freshness, Millis, RemoteList};
 
 use crate::bucket::{Bucket, MAX_NAMED};
 use crate::error::PollError;
+use crate::known_cluster::KnownCluster;
 use crate::response::Response;
+use crate::schedule::{POLL_TIMEOUT, Schedule};
 
-/// Time between the starts of two successful polls.
-const POLL_INTERVAL: Millis = Millis::secs(1);
-/// Pause after all URLs have failed.
-const RETRY_DELAY: Millis = Millis::secs(3);
-/// Time after which `more` fails a poll. Also the longest pause.
-const POLL_TIMEOUT: Millis = Millis::secs(60);
 /// Age at which lists become stale. The alert `RollcallSiteUnreachable` has the same.
 pub const STALE_AFTER: Millis = Millis::secs(15);
 /// Age at which lists become missing.
 const MISSING_AFTER: Millis = Millis::secs(24 * 3600);
+/// The error for a cluster that is not believed yet.
+const OTHER_CLUSTER: &str = "the URL leads to another cluster than before, which counts only if no URL leads to the former \
+                             one for 15 s; check the member list of that node";
+
+/// A request for no lists. It has the size of the largest poll, so a proxy that passes it passes all.
+pub fn probe_request() -> ListsRequest {
+    ListsRequest {
+        digests: vec![format!("{:x}", u64::MAX); N_BUCKETS],
+        from: N_BUCKETS - 1,
+        probe: true,
+    }
+}
 
 /// What a response has led to.
 #[derive(PartialEq, Debug)]
@@ -41,39 +52,40 @@ enum LastSuccess {
     Loaded { at: Millis, age: Millis },
 }
 
-/// The position among the URLs and within a poll.
-#[derive(Default, Debug)]
-struct Schedule {
-    n_urls: usize,
-    url: usize,
-    /// Failures since the last success or pause.
-    n_failures: usize,
-    has_polled: bool,
-    /// The start of the running poll, or else of the next.
-    due: Millis,
-    next_bucket: usize,
-}
-
 /// The state of one source.
 #[derive(Default, Debug)]
 pub struct Reader {
     schedule: Schedule,
+    cluster: KnownCluster,
+    next_bucket: usize,
+    /// Why the sender of the last poll, or of one of its pages, could not vouch for its lists.
+    doubt: Option<ListsUnready>,
     held: BTreeMap<usize, Arc<Bucket>>,
     staged: BTreeMap<usize, Arc<Bucket>>,
     version: u64,
     last_success: Option<LastSuccess>,
+    /// When unready lists were last taken, if that was after the last success.
+    last_lent: Option<Millis>,
     is_production: Option<bool>,
+    is_drained: bool,
 }
 
 impl Reader {
     /// Begins to poll a new list of URLs. The lists stay.
     pub fn start(&mut self, n_urls: usize, now: Millis) {
-        self.schedule = Schedule {
-            n_urls,
-            due: now,
-            ..Schedule::default()
-        };
+        self.schedule = Schedule::new(n_urls, now);
+        self.next_bucket = 0;
         self.staged.clear();
+    }
+
+    /// Names the cluster to prefer to others. With `None`, the first that vouches for its lists counts.
+    pub fn expect_cluster(&mut self, id: Option<String>) {
+        self.cluster = KnownCluster::new(id);
+    }
+
+    /// The id of the cluster that is preferred to others.
+    pub fn cluster_id(&self) -> Option<&str> {
+        self.cluster.id()
     }
 
     /// Takes saved buckets of this age, before the first poll, and returns their lists. They are never current.
@@ -100,7 +112,21 @@ impl Reader {
 
     /// The index of the URL for the next request.
     pub fn url(&self) -> usize {
-        self.schedule.url
+        self.schedule.url()
+    }
+
+    /// True when the next request should ask for lists even if their sender is unready.
+    pub fn accepts_unready(&self, now: Millis) -> bool {
+        match self.freshness(now) {
+            Freshness::Current => false,
+            Freshness::Stale => self.schedule.may_lend(),
+            Freshness::Missing => true,
+        }
+    }
+
+    /// After [`PollOutcome::Success`], why its lists are not current.
+    pub fn doubt(&self) -> Option<ListsUnready> {
+        self.doubt
     }
 
     /// The next request.
@@ -108,7 +134,7 @@ impl Reader {
         let digests = (0..N_BUCKETS).map(|index| self.newest(index).map_or(0, |bucket| bucket.digest));
         ListsRequest {
             digests: digests.map(|digest| format!("{digest:x}")).collect(),
-            from: self.schedule.next_bucket,
+            from: self.next_bucket,
             probe: false,
         }
     }
@@ -123,52 +149,55 @@ impl Reader {
         let outcome = response
             .and_then(|response| self.accept(response, room, now))
             .unwrap_or_else(PollOutcome::Failure);
-        let schedule = &mut self.schedule;
         match &outcome {
             PollOutcome::More => return outcome,
+            PollOutcome::Success(_) if self.doubt.is_some() => {
+                self.last_lent = Some(now);
+                self.schedule.lent(now);
+            }
             PollOutcome::Success(_) => {
                 self.last_success = Some(LastSuccess::Polled { at: now });
-                schedule.n_failures = 0;
-                schedule.has_polled = true;
-                schedule.due = now.max(schedule.due + POLL_INTERVAL);
+                self.last_lent = None;
+                self.schedule.succeeded(now);
             }
-            PollOutcome::Failure(error) => {
-                // Lists that do not fit are fetched in vain, which may occupy the link for only a tenth of the time.
-                let mut pause = match error {
-                    PollError::Memory => Millis(9 * now.since(schedule.due).0).min(POLL_TIMEOUT),
-                    _ => Millis(0),
-                };
-                schedule.url = (schedule.url + 1) % schedule.n_urls.max(1);
-                schedule.n_failures += 1;
-                if schedule.n_failures >= schedule.n_urls {
-                    schedule.n_failures = 0;
-                    schedule.has_polled = true;
-                    pause = pause.max(RETRY_DELAY);
-                }
-                schedule.due = now + pause;
-            }
+            PollOutcome::Failure(error) => self.schedule.failed(error, now),
         }
-        schedule.next_bucket = 0;
+        self.next_bucket = 0;
         outcome
     }
 
     fn accept(&mut self, response: Response, room: usize, now: Millis) -> Result<PollOutcome, PollError> {
+        let id = response.cluster_id;
+        if !self.cluster.admits(id.as_deref(), self.schedule.round, now) {
+            let other = || PollError::Transport(OTHER_CLUSTER.into());
+            return Err(response.unready.map_or_else(other, PollError::Unready));
+        }
         // A starting node may not have got the mark from its members yet.
-        let may_lack_mark = matches!(response.buckets, Err(ListsUnready::Unconfirmed));
+        let may_lack_mark = response.unready == Some(ListsUnready::Unconfirmed);
         self.is_production =
             Some(response.is_production || (may_lack_mark && self.is_production == Some(true)));
+        self.doubt = response.unready.or(self.doubt.filter(|_| self.next_bucket > 0));
+        if let Some(doubt) = self.doubt.filter(|_| !self.accepts_unready(now)) {
+            return Err(PollError::Unready(doubt));
+        }
         let buckets = response.buckets.map_err(PollError::Unready)?;
         let next = buckets.iter().map(|bucket| bucket.index + 1).max().unwrap_or(0);
-        if response.has_more && (next <= self.schedule.next_bucket || next == N_BUCKETS) {
+        if response.has_more && (next <= self.next_bucket || next == N_BUCKETS) {
             return Err(PollError::Malformed("it says `more` without making progress"));
         }
         self.stage(buckets, room)?;
-        self.schedule.next_bucket = next;
+        self.next_bucket = next;
         match response.has_more {
-            false => self.commit(room).map(PollOutcome::Success),
-            true if now.since(self.schedule.due) >= POLL_TIMEOUT => Err(PollError::TooSlow),
-            true => Ok(PollOutcome::More),
+            true if now.since(self.schedule.due) >= POLL_TIMEOUT => return Err(PollError::TooSlow),
+            true => return Ok(PollOutcome::More),
+            false => {}
         }
+        let lists = self.commit(room)?;
+        if self.doubt.is_none() {
+            self.cluster = KnownCluster::new(id);
+            self.is_drained = response.is_drained;
+        }
+        Ok(PollOutcome::Success(lists))
     }
 
     fn stage(&mut self, buckets: Vec<Bucket>, room: usize) -> Result<(), PollError> {
@@ -192,6 +221,11 @@ impl Reader {
     }
 
     fn commit(&mut self, room: usize) -> Result<Vec<RemoteList>, PollError> {
+        for (index, bucket) in &mut self.staged {
+            if let Some((doubt, former)) = self.doubt.zip(self.held.get(index)) {
+                Arc::make_mut(bucket).keep_from(former, doubt);
+            }
+        }
         self.check_room(
             total_bytes((0..N_BUCKETS).filter_map(|index| self.newest(index))),
             room,
@@ -211,7 +245,7 @@ impl Reader {
                 instances: Vec::new(),
                 ..list.clone()
             }));
-            self.version += 1;
+            self.version += u64::from(former != bucket);
         }
         Ok(changed)
     }
@@ -220,7 +254,12 @@ impl Reader {
         self.staged.get(&index).or_else(|| self.held.get(&index))
     }
 
-    /// The time since the last success.
+    /// The time since lists were last taken, also unready ones.
+    pub fn age_of_lists(&self, now: Millis) -> Option<Millis> {
+        self.last_lent.map(|at| now.since(at)).or(self.age(now))
+    }
+
+    /// The time since a sender has last vouched for the lists.
     pub fn age(&self, now: Millis) -> Option<Millis> {
         self.last_success.map(|success| match success {
             LastSuccess::Polled { at } => now.since(at),
@@ -230,7 +269,8 @@ impl Reader {
 
     /// How the lists count. It changes with time alone, also while a request is under way.
     pub fn freshness(&self, now: Millis) -> Freshness {
-        match (self.last_success, self.age(now)) {
+        let vouched = self.last_success.filter(|_| self.last_lent.is_none());
+        match (vouched, self.age_of_lists(now)) {
             (Some(LastSuccess::Polled { .. }), Some(age)) if age < STALE_AFTER => Freshness::Current,
             (_, Some(age)) if age < MISSING_AFTER => Freshness::Stale,
             _ => Freshness::Missing,
@@ -244,7 +284,7 @@ impl Reader {
             Freshness::Stale => MISSING_AFTER,
             Freshness::Missing => return None,
         };
-        Some(limit.since(self.age(now)?))
+        Some(limit.since(self.age_of_lists(now)?))
     }
 
     /// True when a poll has succeeded since [`Reader::start`], or all URLs have failed.
@@ -255,6 +295,11 @@ impl Reader {
     /// The last production mark that was received.
     pub fn is_production(&self) -> Option<bool> {
         self.is_production
+    }
+
+    /// True when the last sender that vouched for the lists was drained.
+    pub fn is_drained(&self) -> bool {
+        self.is_drained
     }
 
     /// The buckets of the last success.
@@ -315,6 +360,8 @@ mod tests {
         Ok(Response {
             cluster_id: None,
             is_production: false,
+            is_drained: false,
+            unready: None,
             buckets: Ok(vec![bucket]),
             has_more,
         })
@@ -369,6 +416,8 @@ mod tests {
             let response = Response {
                 cluster_id: None,
                 is_production,
+                is_drained: false,
+                unready: Some(reason),
                 buckets: Err(reason),
                 has_more: false,
             };

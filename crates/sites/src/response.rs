@@ -5,7 +5,7 @@ use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_core::limits;
 
 use crate::bucket::Bucket;
-use crate::error::PollError;
+use crate::error::{MAX_POLL_KB, PollError};
 
 /// Largest response, in bytes.
 pub const MAX_RESPONSE_BYTES: usize = 32 << 20;
@@ -29,6 +29,10 @@ pub struct Response {
     /// The sender's cluster id, if all its members have the same.
     pub cluster_id: Option<String>,
     pub(crate) is_production: bool,
+    pub(crate) is_drained: bool,
+    /// Why the sender cannot vouch for its lists.
+    pub(crate) unready: Option<ListsUnready>,
+    /// The error repeats `unready`.
     pub(crate) buckets: Result<Vec<Bucket>, ListsUnready>,
     pub(crate) has_more: bool,
 }
@@ -59,8 +63,8 @@ impl Response {
             return Err(PollError::ThisCluster);
         }
         let buckets = match (response.unready, response.buckets) {
-            (Some(reason), _) => Err(reason),
-            (None, Some(buckets)) => Ok(buckets
+            (Some(reason), None) => Err(reason),
+            (_, Some(buckets)) => Ok(buckets
                 .into_iter()
                 .map(Bucket::decode)
                 .collect::<Result<Vec<_>, _>>()?),
@@ -69,9 +73,17 @@ impl Response {
         Ok(Response {
             cluster_id: response.node.is_none().then_some(response.cluster_id),
             is_production: response.production,
+            is_drained: false,
+            unready: response.unready,
             buckets,
             has_more: response.more,
         })
+    }
+
+    /// The same response with what its headers say of a drain.
+    #[must_use]
+    pub fn with_drain_mark(self, is_drained: bool) -> Self {
+        Response { is_drained, ..self }
     }
 }
 
@@ -80,7 +92,13 @@ fn refusal(status: u16, body: &[u8], context: &PollContext<'_>) -> PollError {
     let Some(error) = error.filter(|error| error.code.status() == status) else {
         return match status {
             300..=399 => PollError::Redirect(status),
-            401 | 403 | 407 if !body.starts_with(b"{") => PollError::LoginPage(status),
+            403 | 413 if !body.starts_with(b"{") => PollError::Refused {
+                status,
+                message: format!(
+                    "a proxy or firewall blocks the poll. It must allow bodies of {MAX_POLL_KB} KB, and show no login page"
+                ),
+            },
+            401 | 407 if !body.starts_with(b"{") => PollError::LoginPage(status),
             429 | 500 | 502.. => PollError::Unavailable(status),
             _ => PollError::NotRollcall(status),
         };

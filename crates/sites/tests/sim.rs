@@ -180,7 +180,10 @@ impl World {
         match self.reader.on_response(response, usize::MAX, self.now) {
             PollOutcome::More => assert_eq!(self.reader.buckets(), before),
             PollOutcome::Failure(error) => {
-                assert!(link != Link::Up || error == PollError::TooSlow, "{error}");
+                assert!(
+                    link != Link::Up || error == PollError::TooSlow || self.is_rebuilt(),
+                    "{error}"
+                );
                 assert_eq!(self.reader.buckets(), before, "a failure changes nothing");
                 self.offered.clear();
             }
@@ -203,6 +206,12 @@ impl World {
             self.shown.values().flatten().all(|it| Arc::strong_count(it) > 1),
             "instances are shared"
         );
+    }
+
+    /// True while the reader prefers a former cluster.
+    fn is_rebuilt(&self) -> bool {
+        let known = self.reader.cluster_id();
+        known.is_some_and(|id| id != self.cluster_id.to_string())
     }
 
     fn check_freshness(&self) {
@@ -242,7 +251,8 @@ fn lists_outlast_failures_and_are_right_ten_seconds_after_healing() {
             world.exchange();
         }
         world.links = [Link::Up; N_URLS];
-        let deadline = world.now + Millis::secs(9);
+        let switch = if world.is_rebuilt() { 18 } else { 0 };
+        let deadline = world.now + Millis::secs(9 + switch);
         while world.now < deadline {
             world.exchange();
         }

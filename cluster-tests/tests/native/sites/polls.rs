@@ -79,7 +79,7 @@ async fn the_digests_of_one_member_hold_at_another_and_unknown_fields_are_ignore
 }
 
 #[tokio::test]
-async fn a_new_cluster_can_be_set_but_gives_no_lists_during_its_grace() -> Result<()> {
+async fn a_new_cluster_can_be_set_but_gives_no_current_lists_during_its_grace() -> Result<()> {
     let west = Site::start(with_grace(Cluster::builder(1), "10m")).await?;
     let east = Site::start(quick(1)).await?;
     west.register("orders", AT_WEST).await?;
@@ -92,6 +92,6 @@ async fn a_new_cluster_can_be_set_but_gives_no_lists_during_its_grace() -> Resul
         east.set("west", reading(&west.url())).await?["failedUrls"],
         json!([])
     );
-    assert_eq!(east.fails_to_poll("providers").await["state"], "missing");
+    assert_eq!(east.fails_to_poll("providers").await["state"], "stale");
     Ok(())
 }

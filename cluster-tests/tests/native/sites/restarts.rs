@@ -20,8 +20,10 @@ fn saved_file(site: &Site) -> Result<PathBuf> {
     only_entry(only_entry(site.data_dir().join("sites"))?)
 }
 
+/// Leaves out the id of the cluster.
 fn only_entry(directory: PathBuf) -> Result<PathBuf> {
     let mut files = Vec::from_iter(fs::read_dir(directory)?.flatten());
+    files.retain(|file| file.path().extension().is_none_or(|it| it != "cluster"));
     ensure!(files.len() == 1, "{files:?}");
     Ok(files.remove(0).path())
 }

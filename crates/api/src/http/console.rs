@@ -84,7 +84,7 @@ async fn asset(file: &'static File, request: &HeaderMap) -> Option<Response<Body
         .header(CONTENT_TYPE, file.media_type())
         .header(CACHE_CONTROL, "public, max-age=31536000, immutable")
         .header(VARY, ACCEPT_ENCODING);
-    let gzipped = match takes_gzip(request) {
+    let gzipped = match headers::takes_gzip(request) {
         true => tokio::task::spawn_blocking(|| file.gzipped())
             .await
             .ok()
@@ -95,16 +95,4 @@ async fn asset(file: &'static File, request: &HeaderMap) -> Option<Response<Body
         Some(bytes) => head.header(CONTENT_ENCODING, "gzip").body(bytes.into()).ok(),
         None => head.body(file.bytes().into()).ok(),
     }
-}
-
-fn takes_gzip(request: &HeaderMap) -> bool {
-    headers::items_from_last(request, "accept-encoding").any(|item| {
-        let item = String::from_utf8_lossy(item).to_ascii_lowercase();
-        let (coding, weight) = item.split_once(';').unwrap_or((&item, "q=1"));
-        let weight = weight
-            .trim()
-            .strip_prefix("q=")
-            .and_then(|number| number.parse::<f32>().ok());
-        coding.trim() == "gzip" && weight.is_some_and(|weight| weight > 0.0)
-    })
 }

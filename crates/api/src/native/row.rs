@@ -79,8 +79,8 @@ where
     row_of(verb, subject, handler)
 }
 
-/// As [`row`], for a handler that encodes its response itself, because callers share parts of it.
-pub(super) fn row_of_json<E, T, F>(
+/// As [`row`], for a handler that encodes its response itself, because callers share parts of it, or it is compressed.
+pub(super) fn row_of_json<E, T, B, F>(
     verb: Verb,
     subject: SubjectOf<E::Query>,
     handler: fn(Request<E>) -> F,
@@ -88,7 +88,8 @@ pub(super) fn row_of_json<E, T, F>(
 where
     E: Endpoint<Body: Incoming, Response = Json<T>>,
     T: Data,
-    F: Future<Output = Result<String, Failure>> + Send + 'static,
+    B: Into<Body>,
+    F: Future<Output = Result<B, Failure>> + Send + 'static,
 {
     let handler: Handler<E> = Arc::new(move |request| {
         Box::pin(async move { Ok(json_response::<T>(handler(request).await?.into())) })

@@ -1,16 +1,18 @@
 //! The handler for the polls of other sites.
 
-use rollcall_api_types::site_polls::PollLists;
-use rollcall_app::site_polls;
+use http::header::{CONTENT_ENCODING, HeaderName, HeaderValue};
+use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, PollLists};
+use rollcall_app::site_polls::{Accepted, respond_with};
 use rollcall_node::{Subject, Verb};
 
+use crate::http::request::headers::takes_gzip;
 use crate::native::row::row_of_json;
 use crate::native::{Failure, Request, Row};
 
 pub(super) fn rows() -> Vec<Row> {
     // A node that does not serve still gives its cluster's id and the production mark.
     vec![
-        row_of_json::<PollLists, _, _>(
+        row_of_json::<PollLists, _, _, _>(
             Verb::Read,
             |query| Subject::Services(Some(&query.namespace)),
             poll,
@@ -19,13 +21,27 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-async fn poll(request: Request<PollLists>) -> Result<String, Failure> {
+async fn poll(request: Request<PollLists>) -> Result<Vec<u8>, Failure> {
     rollcall_core::limits::check_namespace(&request.query.namespace)?;
-    Ok(site_polls::respond(
-        request.app.application(),
+    let mut accepted = Accepted::default();
+    accepted.gzip = takes_gzip(&request.headers);
+    accepted.unready = request.headers.contains_key(ACCEPT_UNREADY);
+    accepted.drained = request.headers.contains_key(ACCEPT_DRAINED);
+    let app = request.app.application();
+    let lists = respond_with(
+        app,
         &request.sender,
         &request.query.namespace,
         &request.body,
+        accepted,
     )
-    .await?)
+    .await?;
+    let notes = &request.notes;
+    if lists.is_gzip {
+        notes.header(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    }
+    if lists.is_drained {
+        notes.header(HeaderName::from_static(DRAINED), HeaderValue::from_static("true"));
+    }
+    Ok(lists.body)
 }

@@ -1,4 +1,6 @@
 //! Saves, loads and deletes the files of remote lists, one for each source.
+//!
+//! The id of their cluster is in a file beside each, so that 0.6.0 still reads the lists.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
@@ -41,7 +43,7 @@ fn save_all(app: &Application) {
         .flatten()
         .map(|entry| entry.path())
     {
-        if !paths.contains(&path)
+        if !paths.iter().any(|lists| path == *lists || path == id_path(lists))
             && let Err(error) = fs::remove_file(&path)
         {
             warn!(file = %path.display(), %error, "cannot delete the lists of a removed site");
@@ -60,11 +62,12 @@ fn save_all(app: &Application) {
 
 fn save_source(source: &Source, path: &Path, now: Now) -> io::Result<()> {
     let reader = source.data.reader.lock();
-    let Some(age) = reader.age(now.mono) else {
+    let Some(age) = reader.age_of_lists(now.mono) else {
         return Ok(());
     };
     let version = reader.version();
     let buckets = reader.buckets();
+    let cluster_id = reader.cluster_id().map(str::to_owned);
     drop(reader);
     let last_success = now.wall.since(age);
     // After a failure, the whole file is written.
@@ -80,7 +83,23 @@ fn save_source(source: &Source, path: &Path, now: Now) -> io::Result<()> {
         file.finish()?;
     }
     *source.data.saved_version.lock() = Some(version);
+    if cluster_id != saved_cluster_id(path) {
+        let mut file = NewFile::create(id_path(path))?;
+        file.write_all(cluster_id.unwrap_or_default().as_bytes())?;
+        file.finish()?;
+    }
     Ok(())
+}
+
+/// A damaged id only delays the first lists, as that of a rebuilt site does.
+fn saved_cluster_id(lists: &Path) -> Option<String> {
+    fs::read_to_string(id_path(lists))
+        .ok()
+        .filter(|id| !id.is_empty())
+}
+
+fn id_path(lists: &Path) -> PathBuf {
+    lists.with_extension("cluster")
 }
 
 /// Gives the saved lists to the source's reader, and returns them.
@@ -89,6 +108,9 @@ pub(super) async fn load(app: &Application, source: &Source) -> Vec<RemoteList> 
         return Vec::new();
     };
     let path = path_of(directory, source);
+    let lists = path.clone();
+    let cluster_id = on_another_thread(move || saved_cluster_id(&lists)).await;
+    source.data.reader.lock().expect_cluster(cluster_id);
     let id = file_id(source);
     let now = app.executor().now();
     let read =

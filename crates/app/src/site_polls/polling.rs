@@ -136,6 +136,9 @@ async fn run_source(app: Application, source: Arc<Source>) {
     if source.data.freshness.lock().is_none() {
         let lists = files::load(&app, &source).await;
         publish(&app, &source, lists);
+    } else {
+        // The site was set again, and its probe has found only one cluster.
+        reader.lock().expect_cluster(None);
     }
     let mut requester = Requester::new(&app, &source.site, LIMITS).await;
     reader
@@ -151,20 +154,19 @@ async fn run_source(app: Application, source: Arc<Source>) {
         let exchange = async {
             sleep(duration(pause)).await;
             let request = reader.lock().request();
+            let accepts_unready = reader.lock().accepts_unready(app.executor().now().mono);
             match &requester {
                 Ok(requester) => requester
-                    .send(url, &source.name.namespace, &request)
+                    .send(url, &source.name.namespace, &request, accepts_unready)
                     .await
                     .map_err(PollError::from),
                 Err(error) => Err(PollError::Transport(error.to_string())),
             }
         };
         let response = while_aging(&app, &source, exchange).await;
-        take_response(&app, &source, url, response);
-        // Behind a load balancer, a kept connection would lead to the failing node again.
-        let has_failed = source.progress.lock().last_error.is_some();
-        if has_failed && let Ok(requester) = &mut requester {
-            requester.disconnect();
+        let has_ended = take_response(&app, &source, url, response);
+        if has_ended && let Ok(requester) = &mut requester {
+            requester.end_poll(url, source.progress.lock().last_error.is_some());
         }
     }
 }
@@ -186,24 +188,34 @@ async fn while_aging<T>(app: &Application, source: &Source, work: impl Future<Ou
     }
 }
 
-fn take_response(app: &Application, source: &Source, url: &str, response: Result<Response, PollError>) {
+/// Returns false while the poll continues.
+fn take_response(
+    app: &Application,
+    source: &Source,
+    url: &str,
+    response: Result<Response, PollError>,
+) -> bool {
     let data = &source.data;
     let room = app.site_polls().room_for(source);
     let outcome = data
         .reader
         .lock()
         .on_response(response, room, app.executor().now().mono);
-    let last_error = match outcome {
-        PollOutcome::More => return,
+    let error = match outcome {
+        PollOutcome::More => return false,
         PollOutcome::Success(lists) => {
+            let is_drained = data.reader.lock().is_drained();
+            app.executor()
+                .with_node(|node, turn| node.fallbacks.mark_remote(&source.name, is_drained, turn));
             publish(app, source, lists);
-            None
+            data.reader.lock().doubt().map(PollError::Unready)
         }
-        PollOutcome::Failure(error) => {
-            data.failures.add();
-            Some(format!("{url}: {}", Printable(error)))
-        }
+        PollOutcome::Failure(error) => Some(error),
     };
+    let last_error = error.map(|error| format!("{url}: {}", Printable(error)));
+    if last_error.is_some() {
+        data.failures.add();
+    }
     data.polls.add();
     let has_polled = data.reader.lock().has_polled();
     let mut progress = source.progress.lock();
@@ -215,6 +227,7 @@ fn take_response(app: &Application, source: &Source, url: &str, response: Result
     }
     progress.has_polled = has_polled;
     progress.last_error = last_error;
+    true
 }
 
 /// Gives the node changed lists and the present state. Logs only changes of the state.

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use rollcall_api_types::site_polls::ListsRequest;
 use rollcall_api_types::sites::FailedUrl;
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::parts::sites::Site;
 use rollcall_outbound::site_client::{ResponseLimits, SiteError, normalize_url};
 use rollcall_platform::printable::Printable;
 use rollcall_sites::error::PollError;
+use rollcall_sites::reader::probe_request;
 
 use crate::application::Application;
 use crate::site_polls::requests::{RequestFailure, Requester};
@@ -38,16 +38,13 @@ pub(crate) async fn probe(app: &Application, site: &Site) -> Result<Vec<FailedUr
             _ => ApiError::new(ErrorCode::Invalid, error).at("ca"),
         })?;
     check_not_member(app, &site.urls)?;
-    let request = ListsRequest {
-        probe: true,
-        ..ListsRequest::default()
-    };
+    let request = probe_request();
     let mut probes = Vec::new();
     for namespace in &site.namespaces {
         probes.push(join_all(
             site.urls
                 .iter()
-                .map(|url| requester.send(url, namespace, &request)),
+                .map(|url| requester.send(url, namespace, &request, false)),
         ));
     }
     let results = join_all(probes).await;

@@ -1,28 +1,58 @@
 //! Responds to the polls of other sites.
 
+use std::io::{self, Write};
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use rollcall_api_types::site_polls::{ListsRequest, ListsResponse, ListsUnready};
 use rollcall_api_types::{ApiError, ErrorCode};
-use rollcall_node::rights::{Identity, Scope};
-use rollcall_node::{Call, CallChannel, Surface, Verb};
+use rollcall_node::rights::Scope;
 use rollcall_sites::sender::{PAGE_BYTES, Poll};
 
 use crate::application::Application;
 use crate::production_mark;
 use crate::sender::Sender;
+use crate::site_polls::vouching::{doubt, serves};
 
 /// Largest number of polls that wait for a builder.
 const MAX_WAITING: usize = 256;
+/// Size from which a response is compressed, in bytes. Smaller ones fit into a packet.
+const GZIP_FROM: usize = 1024;
 
-/// The JSON of a [`ListsResponse`], built outside the clients' runtime.
+/// What the headers of a poll accept.
+#[derive(Clone, Copy, Default, Debug)]
+#[non_exhaustive]
+pub struct Accepted {
+    /// A compressed response.
+    pub gzip: bool,
+    /// Lists for which this node cannot vouch.
+    pub unready: bool,
+    /// The mark of a drain.
+    pub drained: bool,
+}
+
+/// The response to a poll.
+#[non_exhaustive]
+pub struct EncodedLists {
+    /// The JSON of a [`ListsResponse`].
+    pub body: Vec<u8>,
+    /// True when the body is compressed.
+    pub is_gzip: bool,
+    /// True when the namespace is drained.
+    pub is_drained: bool,
+}
+
+/// Builds the response to a poll outside the clients' runtime.
 ///
 /// # Errors
 /// The poll is malformed, the namespace is unknown, or too many polls wait.
-pub async fn respond(
+pub async fn respond_with(
     app: &Application,
     caller: &Sender,
     namespace: &str,
     request: &ListsRequest,
-) -> Result<String, ApiError> {
+    accepted: Accepted,
+) -> Result<EncodedLists, ApiError> {
     let poll = (!request.probe).then_some(Poll::new(request)?);
     let builders = &app.site_polls().builders;
     if builders.n_waiting() >= MAX_WAITING {
@@ -37,11 +67,13 @@ pub async fn respond(
     let namespace = namespace.to_owned();
     permit
         .run(move || {
-            let response = build(&app, &caller.scope, &namespace, poll.as_ref())?;
+            let response = build(&app, &caller.scope, &namespace, poll.as_ref(), accepted)?;
             if poll.is_some() {
-                app.site_polls().note_reader(&caller, &namespace);
+                app.site_polls()
+                    .note_reader(&caller, &namespace, accepted.drained);
             }
-            serde_json::to_string(&response).map_err(|error| ApiError::new(ErrorCode::Internal, error))
+            let is_drained = app.executor().node().fallbacks.is_drained(&namespace);
+            encode(&response, accepted, is_drained).map_err(|error| ApiError::new(ErrorCode::Internal, error))
         })
         .await
 }
@@ -64,25 +96,28 @@ fn build(
     scope: &Scope,
     namespace: &str,
     poll: Option<&Poll>,
+    accepted: Accepted,
 ) -> Result<ListsResponse, ApiError> {
     let exec = app.executor();
     let registry = exec.node().registry();
     let store_id = app.store().cluster_id();
     let mut head = ListsResponse {
-        unready: unready(app),
+        unready: doubt(app),
         node: store_id.is_none().then(|| exec.node().address().to_string()),
         cluster_id: store_id.unwrap_or_else(|| random_id(app)),
         production: production_mark::is_set(exec, namespace),
         ..ListsResponse::default()
     };
     let services = registry.catalog().in_namespace(namespace);
-    let knows_namespaces = matches!(head.unready, None | Some(ListsUnready::Providers));
+    let knows_namespaces =
+        matches!(head.unready, None | Some(ListsUnready::Providers)) && !exec.node().lists.awaits_store();
     if knows_namespaces && services.is_empty() && !app.namespaces().exists(namespace) {
         return Err(ApiError::not_found(format_args!(
             "there is no namespace {namespace}"
         )));
     }
-    let Some(poll) = poll.filter(|_| head.unready.is_none()) else {
+    let is_wanted = head.unready.is_none() || (accepted.unready && serves(app));
+    let Some(poll) = poll.filter(|_| is_wanted) else {
         head.buckets = head.unready.is_none().then(Vec::new);
         return Ok(head);
     };
@@ -91,32 +126,25 @@ fn build(
         .filter_map(|key| Some(registry.service(key)?.shown()))
         .collect();
     // The node may have begun to stop while the views were read.
-    head.unready = unready(app);
-    if head.unready.is_some() {
+    if !serves(app) {
+        head.unready = Some(ListsUnready::Unconfirmed);
         return Ok(head);
     }
     let lists = app.site_polls().digests.lock().digest(&views, exec.now().mono);
     Ok(poll.respond(&lists, head, PAGE_BYTES))
 }
 
-/// Why the lists of this node may lack instances that live.
-fn unready(app: &Application) -> Option<ListsUnready> {
-    let node = app.executor().node();
-    let now = app.executor().now();
-    // Only admission control notices that the process has just stood still.
-    let read = Call {
-        who: CallChannel::Request,
-        verb: Verb::Read,
-        subjects: &[],
-        surface: Surface::Operators,
-        identity: &Identity::Member,
-        needs_login: false,
-    };
-    if !node.is_ready() || node.door.admit(&read, now).is_err() || node.reports.unconfirmed(now).is_some() {
-        Some(ListsUnready::Unconfirmed)
-    } else if node.lists.awaits_store() {
-        Some(ListsUnready::Store)
-    } else {
-        node.awaits_providers(now).then_some(ListsUnready::Providers)
+fn encode(response: &ListsResponse, accepted: Accepted, is_drained: bool) -> io::Result<EncodedLists> {
+    let mut body = serde_json::to_vec(response)?;
+    let is_gzip = accepted.gzip && body.len() >= GZIP_FROM;
+    if is_gzip {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(&body)?;
+        body = encoder.finish()?;
     }
+    Ok(EncodedLists {
+        body,
+        is_gzip,
+        is_drained,
+    })
 }

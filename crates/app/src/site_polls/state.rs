@@ -12,6 +12,7 @@ use rollcall_core::metrics::{Family, Sample, Value};
 use rollcall_core::{Count, Metrics, Millis, RemoteNamespace};
 use rollcall_platform::work_limit::WorkLimit;
 use rollcall_runtime::executor::Executor;
+use rollcall_sites::reader::STALE_AFTER;
 use rollcall_sites::sender::DigestCache;
 use smol_str::SmolStr;
 use tokio::sync::Notify;
@@ -36,6 +37,13 @@ struct ReaderKey {
     address: IpAddr,
 }
 
+/// Monotonic times. Behind a proxy, nodes of several releases have one key.
+#[derive(Default)]
+struct LastPolls {
+    any: Millis,
+    ignoring_drains: Option<Millis>,
+}
+
 /// The state of both ends.
 pub(crate) struct SitePolls {
     exec: Executor,
@@ -53,8 +61,10 @@ pub(crate) struct SitePolls {
     pub(super) digests: Mutex<DigestCache>,
     pub(super) builders: WorkLimit,
     pub(super) refused: Count,
-    /// The monotonic time of each reader's last poll, by namespace.
-    readers: Mutex<BTreeMap<ReaderKey, BTreeMap<SmolStr, Millis>>>,
+    /// The monotonic time by which providers have registered after an import.
+    pub(super) import_grace_end: Mutex<Millis>,
+    /// The last polls of each reader, by namespace.
+    readers: Mutex<BTreeMap<ReaderKey, BTreeMap<SmolStr, LastPolls>>>,
 }
 
 impl SitePolls {
@@ -73,6 +83,7 @@ impl SitePolls {
             digests: Mutex::default(),
             builders: WorkLimit::new(BUILDERS),
             refused: Count::default(),
+            import_grace_end: Mutex::default(),
             readers: Mutex::default(),
         });
         let weak = Arc::downgrade(&polls);
@@ -120,22 +131,35 @@ impl SitePolls {
         }
     }
 
-    pub(super) fn note_reader(&self, caller: &Sender, namespace: &str) {
+    pub(super) fn note_reader(&self, caller: &Sender, namespace: &str, heeds_drains: bool) {
         let key = ReaderKey {
             account: caller.author(None),
             address: caller.from,
         };
         let mut readers = self.readers.lock();
         let namespaces = readers.entry(key).or_default();
-        namespaces.insert(namespace.into(), caller.admitted.mono);
-        evict_oldest(namespaces, MAX_READER_NAMESPACES, |time| Some(*time));
+        let last = namespaces.entry(namespace.into()).or_default();
+        last.any = caller.admitted.mono;
+        if !heeds_drains {
+            last.ignoring_drains = Some(last.any);
+        }
+        evict_oldest(namespaces, MAX_READER_NAMESPACES, |last| Some(last.any));
         evict_oldest(&mut *readers, MAX_READERS, |namespaces| {
-            namespaces.values().copied().max()
+            namespaces.values().map(|last| last.any).max()
         });
     }
 
     /// Who has polled this node within ten minutes.
     pub(crate) fn readers(&self) -> Vec<SiteReader> {
+        self.readers_within(READER_TTL, |last| Some(last.any))
+    }
+
+    /// The nodes of 0.6.0 that poll this one now.
+    pub(crate) fn readers_ignoring_drains(&self) -> Vec<SiteReader> {
+        self.readers_within(STALE_AFTER, |last| last.ignoring_drains)
+    }
+
+    fn readers_within(&self, max_age: Millis, time: fn(&LastPolls) -> Option<Millis>) -> Vec<SiteReader> {
         let now = self.exec.now();
         let readers = self.readers.lock();
         readers
@@ -143,8 +167,9 @@ impl SitePolls {
             .filter_map(|(key, namespaces)| {
                 let recent = namespaces
                     .iter()
-                    .filter(|(_, time)| now.mono.since(**time) <= READER_TTL);
-                let age = recent.clone().map(|(_, time)| now.mono.since(*time)).min()?;
+                    .filter_map(|(namespace, last)| Some((namespace, now.mono.since(time(last)?))))
+                    .filter(|(_, age)| *age <= max_age);
+                let age = recent.clone().map(|(_, age)| age).min()?;
                 Some(SiteReader {
                     account: key.account.as_deref().map(str::to_owned),
                     address: key.address.to_string(),
@@ -174,7 +199,7 @@ impl SitePolls {
         out.extend([
             family(
                 "rollcall_site_age_seconds",
-                "Time since the last successful poll of a site, or else since polling began",
+                "Time since a site has last given current lists, or else since polling began",
                 &|source| Value::Gauge(source.status("", now).unread_for.0 as f64 / 1000.0),
             ),
             family(
@@ -189,7 +214,7 @@ impl SitePolls {
             ),
             family(
                 "rollcall_site_poll_failures",
-                "Failed polls of a site",
+                "Polls of a site that have given no current lists",
                 &|source| Value::Counter(source.data.failures.get()),
             ),
         ]);

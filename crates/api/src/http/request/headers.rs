@@ -25,6 +25,19 @@ pub fn content_type(headers: &HeaderMap) -> Result<Option<&str>, HttpFailure> {
     only_ascii(headers, CONTENT_TYPE, "Content-Type")
 }
 
+/// True when `Accept-Encoding` allows gzip.
+pub(crate) fn takes_gzip(request: &HeaderMap) -> bool {
+    items_from_last(request, "accept-encoding").any(|item| {
+        let item = String::from_utf8_lossy(item).to_ascii_lowercase();
+        let (coding, weight) = item.split_once(';').unwrap_or((&item, "q=1"));
+        let weight = weight
+            .trim()
+            .strip_prefix("q=")
+            .and_then(|number| number.parse::<f32>().ok());
+        coding.trim() == "gzip" && weight.is_some_and(|weight| weight > 0.0)
+    })
+}
+
 fn only_ascii<'a>(
     headers: &'a HeaderMap,
     key: impl AsHeaderName,

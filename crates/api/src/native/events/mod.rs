@@ -14,7 +14,7 @@ use crate::native::row::{Row, row, row_of_json};
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
     vec![
-        row_of_json::<ListEvents, _, _>(Verb::Read, |query| stream::subject(&query.filter), list),
+        row_of_json::<ListEvents, _, _, _>(Verb::Read, |query| stream::subject(&query.filter), list),
         row::<StreamEvents, _>(Verb::Read, stream::subject, stream::open),
         row::<Why, _>(
             Verb::Read,

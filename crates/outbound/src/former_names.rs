@@ -1,0 +1,26 @@
+//! What release 0.6.0 exported of this crate, so that programs written against it still compile.
+
+use futures_util::future::BoxFuture;
+
+use crate::site_client::{ResponseLimits, SiteClient, SiteError, SiteResponse};
+
+impl SiteClient {
+    /// [`SiteClient::send`] without headers.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn post(
+        &self,
+        url: String,
+        json: String,
+        limits: ResponseLimits,
+    ) -> BoxFuture<'_, Result<SiteResponse, SiteError>> {
+        Box::pin(async move {
+            let response = self.send(url, &[], json, limits).await?;
+            Ok(SiteResponse {
+                status: response.status().as_u16(),
+                body: response.into_body(),
+            })
+        })
+    }
+}
