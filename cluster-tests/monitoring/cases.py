@@ -121,6 +121,7 @@ CASES = [
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_stuck_configurations", 1),
     # Quiet: the site is back in time, and then slow.
     Case("RollcallSiteUnreachable", 2, {SITE_AGE: "16+60x60"}, {SITE_AGE: "16 76 15x60"}),
+    flag("RollcallCallsCrossSites", 5, "rollcall_lists_failed_over", 1),
     flag("RollcallWebhookFailing", 15, "rollcall_webhooks_failing", 1),
     # The leader changes meanwhile.
     Case(

@@ -349,7 +349,7 @@ groups:
 
   - name: rollcall-sites
     rules:
-      # The delay leaves out a cold start of the site, which sends no lists for 55 s.
+      # The delay leaves out a cold start of the site, whose lists are not current for 55 s.
       - alert: RollcallSiteUnreachable
         expr: max by (job, instance, site) (rollcall_site_age_seconds) > 15
         for: 2m
@@ -359,6 +359,15 @@ groups:
           action: >-
             `rollcall sites list` has the last error. Check the link, the site and the token. Its instances are only the last
             resort now, and are dropped after 24 hours.
+
+      # The delay leaves out a deployment. Raise the threshold by the number of services that run only at the other site.
+      - alert: RollcallCallsCrossSites
+        expr: max by (job) (rollcall_lists_failed_over) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} subscribed services have no usable instance here, so their calls go to another site."
+          action: The console lists them under Cluster, Sites. `rollcall why SERVICE` says what happened to their instances.
 
   - name: rollcall-security
     rules:

@@ -10,6 +10,8 @@ use crate::{Json, Name, Nothing, Page, Paging, default_namespace};
 crate::endpoints! {
     /// Lists the fallback rules of the namespaces that the caller may see, in the order of namespace, group and service.
     ListFallbacks: GET "fallbacks" (FallbacksQuery, Nothing) -> Json<Page<Fallback>>;
+    /// Lists the services that borrow instances now, whether or not they are registered here, or have callers.
+    ListBorrowingServices: GET "borrowing-services" (FallbacksQuery, Nothing) -> Json<Page<BorrowingService>>;
     /// Adds a fallback rule, or replaces the one with this namespace, group and service. Only for administrators.
     ///
     /// Whoever may read a service of the rule gets the instances that it borrows.
@@ -18,7 +20,22 @@ crate::endpoints! {
     RemoveFallback: DELETE "fallback" (FallbackQuery, Nothing) -> Json<FallbackReport>;
 }
 
-/// Which rules are wanted.
+/// A service whose callers get instances of other services.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BorrowingService {
+    /// The name that callers ask for.
+    pub service: Name,
+    /// The services that lend, in order. The namespace of a remote one reads `NAMESPACE@SITE`.
+    pub sources: Vec<Name>,
+    /// The number of borrowed instances.
+    pub instances: usize,
+    /// True when a drain has moved its callers.
+    pub drained: bool,
+}
+
+/// Which rules or services are wanted.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct FallbacksQuery {
     /// Only those of this namespace.

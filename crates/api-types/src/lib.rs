@@ -8,6 +8,7 @@ pub mod ai;
 pub mod bridge;
 mod cold_sort;
 pub mod configurations;
+pub mod drains;
 pub mod endpoint;
 mod error;
 pub mod events;

@@ -41,6 +41,7 @@ mod register;
 mod restore;
 mod run;
 mod settings;
+mod site_remarks;
 mod sites;
 mod store;
 mod typed_name;

@@ -2,10 +2,13 @@
 
 #[cfg(feature = "extended")]
 mod access;
+mod drains;
 #[cfg(feature = "extended")]
 mod fake_sender;
 #[cfg(feature = "extended")]
 mod limits;
+#[cfg(feature = "extended")]
+mod links;
 mod lists;
 #[cfg(feature = "extended")]
 mod manual;
@@ -23,3 +26,5 @@ mod reports;
 #[cfg(feature = "extended")]
 mod restarts;
 mod site;
+#[cfg(feature = "extended")]
+mod vouching;

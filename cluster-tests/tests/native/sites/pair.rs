@@ -4,7 +4,7 @@ use anyhow::Result;
 use cluster_tests::link_proxy::Proxy;
 use cluster_tests::{ClusterBuilder, LinkState};
 
-use super::site::{AT_WEST, Site, quick, reading};
+use super::site::{AT_EAST, AT_WEST, Site, quick, reading};
 
 /// East borrows from west, where `orders` has the instance [`AT_WEST`].
 pub(super) struct Pair {
@@ -27,6 +27,13 @@ impl Pair {
         east.borrow_from("west", reading(&url_of(&link))).await?;
         east.lists("orders", &[AT_WEST]).await;
         Ok(Pair { east, west, link })
+    }
+
+    /// Lets west borrow from east too, where `orders` has the instance [`AT_EAST`].
+    pub(super) async fn mutual(self) -> Result<Self> {
+        self.east.register("orders", AT_EAST).await?;
+        self.west.borrow_from("east", self.east.read_at(&[0])).await?;
+        Ok(self)
     }
 
     /// Lets east save its lists, and keeps it from getting new ones.

@@ -1,4 +1,4 @@
-//! The upgrade from 0.5.0, and the way back.
+//! The upgrades from 0.5.0 and 0.6.0, and the way back.
 
 use std::path::{Path, PathBuf};
 
@@ -8,8 +8,9 @@ use cluster_tests::{binary, replicas};
 use reqwest::Method;
 use serde_json::json;
 
+use super::drains::{DRAIN, LIST_BOTH, UNDO};
 use super::pair::Pair;
-use super::site::{AT_EAST, AT_WEST, Site, instance, quick, reading, service};
+use super::site::{ALSO_AT_WEST, AT_EAST, AT_WEST, Site, instance, quick, reading, service};
 use crate::cli::shell::PATIENCE;
 
 fn old_program() -> Result<PathBuf> {
@@ -18,11 +19,15 @@ fn old_program() -> Result<PathBuf> {
 
 /// An empty cluster of 0.5.0.
 async fn old_site(n_nodes: usize) -> Result<Site> {
+    site_of(&old_program()?, n_nodes).await
+}
+
+async fn site_of(program: &Path, n_nodes: usize) -> Result<Site> {
     let cluster = (0..n_nodes)
         .fold(quick(n_nodes), |builder, n| builder.hold_back(n))
         .launch();
     for node in cluster.nodes() {
-        node.use_program(&old_program()?);
+        node.use_program(program);
         node.start();
     }
     Site::of(cluster).await
@@ -127,4 +132,45 @@ async fn with_a_rule_left_in_place_the_old_release_serves_and_borrows_nothing() 
         .eventually_listed(&service("orders"), &[AT_WEST])
         .await;
     Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_drain_waits_for_members_of_0_6_and_names_its_readers() -> Result<()> {
+    let old = EarlierRelease::V0_6.program()?.canonicalize()?;
+    let east = site_of(&old, 1).await?;
+    let west = site_of(&old, 3).await?;
+    for (site, address) in [(&east, AT_EAST), (&west, AT_WEST)] {
+        site.add_namespace("prod").await?;
+        site.register("orders", address).await?;
+    }
+    east.borrow_from("west", west.read_at(&[0])).await?;
+    west.borrow_from("east", east.read_at(&[0])).await?;
+    east.run(&format!("{LIST_BOTH} && rollcall sites list")).await?;
+
+    replace(&west, &[0, 1], binary::rollcall()).await;
+    let last = west.cluster.node(2);
+    let reason = format!("{} runs an older version", last.address());
+    west.shell.fails(DRAIN, 1, &reason).await?;
+    last.kill();
+    west.shell.fails(DRAIN, 1, &reason).await?;
+    last.use_program(binary::rollcall());
+    last.start();
+    west.cluster.ready().await;
+    west.cluster.all_vote().await;
+
+    let output = west.run(DRAIN).await?;
+    ensure!(output.contains("has 0.6.0"), "{output}");
+    west.cluster
+        .eventually_listed(&service("orders"), &[AT_EAST])
+        .await;
+    west.register("orders", ALSO_AT_WEST).await?;
+    east.lists("orders", &[AT_EAST, AT_WEST, ALSO_AT_WEST]).await;
+
+    // Only its saved lists give the old release those of the frozen site.
+    west.run(UNDO).await?;
+    east.node().freeze();
+    replace(&west, &[0], &old).await;
+    assert_eq!(west.reaches("stale").await["instances"], 1);
+    west.lists_now("orders", &[AT_WEST, ALSO_AT_WEST]).await
 }

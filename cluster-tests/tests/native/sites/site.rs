@@ -1,9 +1,11 @@
 //! One cluster with the namespace `prod`, and what its operator does and sees.
 
 use std::fs;
+use std::net::TcpListener;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::http::joined;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Cluster, ClusterBuilder, Instance, Node, Service, eventually};
 use reqwest::Method;
@@ -42,6 +44,22 @@ pub(super) fn quick(n_nodes: usize) -> ClusterBuilder {
 /// The body that sets a site with the namespace `prod`.
 pub(super) fn reading(url: &str) -> Value {
     json!({"urls": [url], "namespaces": ["prod"]})
+}
+
+/// A port on loopback that passes health checks while this value lives.
+pub(super) struct Database {
+    pub(super) address: String,
+    _listener: TcpListener,
+}
+
+impl Database {
+    pub(super) fn start() -> Result<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0")?;
+        Ok(Database {
+            address: listener.local_addr()?.to_string(),
+            _listener: listener,
+        })
+    }
 }
 
 pub(super) struct Site {
@@ -132,6 +150,22 @@ impl Site {
             .deregister(&service(name), &instance(address)?)
             .await?
             .ok()
+    }
+
+    /// Adds or removes a persistent instance at one node.
+    pub(super) async fn persist(&self, node: usize, method: Method, name: &str, address: &str) -> Result<()> {
+        let mut params = joined(&service(name), instance(address)?.row_params());
+        params.push(("ephemeral".into(), "false".into()));
+        let http = self.cluster.node(node).operator();
+        http.query(method, "/nacos/v1/ns/instance", &params).await?.ok()
+    }
+
+    /// The body that sets this site with the URLs of these nodes.
+    pub(super) fn read_at(&self, nodes: &[usize]) -> Value {
+        let urls = nodes
+            .iter()
+            .map(|n| format!("http://{}", self.cluster.node(*n).address()));
+        json!({"urls": Vec::from_iter(urls), "namespaces": ["prod"]})
     }
 
     /// Sets a site, waits for its lists, and lets `prod` borrow from it.

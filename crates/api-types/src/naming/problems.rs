@@ -30,7 +30,7 @@ pub struct Problem {
     /// Particulars in English, as the kind describes them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// When the certificate or the token ends, for `certificateExpires` and `tokenExpires`.
+    /// When the certificate, the token or the drain ends, for `certificateExpires`, `tokenExpires` and `readBySites`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }
@@ -131,7 +131,7 @@ pub enum ProblemKind {
     BridgeFailing,
     /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
     BridgeIncomplete,
-    /// The member has not read a namespace of a site for 15 s, which need not be its fault. `message` has the source, its state
+    /// The member has got no current lists of a namespace of a site for 15 s, which need not be its fault. `message` has the source, its state
     /// and the last error.
     SiteUnreachable,
     /// `count` fallback rules have the remote source in `message`, which no site provides. It adds nothing.
@@ -167,6 +167,8 @@ pub enum ProblemKind {
     /// A note: the fallback rule in `message` links a production namespace with an unmarked one.
     ProductionLinked,
     /// A note: another site has polled this cluster within ten minutes. `message` has the namespaces, the account and the addresses.
+    ///
+    /// With `until`, the note says instead that the namespace in `message` is drained.
     ReadBySites,
     /// A note: the member has refused a connection because of its PROXY header. `message` has the address and the reason.
     ProxyHeaderRefused,

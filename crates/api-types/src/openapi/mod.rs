@@ -9,7 +9,7 @@ mod from_types;
 
 use crate::endpoint::Declaration;
 use crate::{
-    administration, ai, bridge, configurations, events, fallbacks, naming, review, rollouts, secrets,
+    administration, ai, bridge, configurations, drains, events, fallbacks, naming, review, rollouts, secrets,
     site_polls, sites, webhooks,
 };
 
@@ -17,11 +17,12 @@ use crate::{
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 13] = [
+const AREAS: [(&str, &[Declaration]); 14] = [
     ("naming", naming::ENDPOINTS),
     ("fallbacks", fallbacks::ENDPOINTS),
     ("sites", sites::ENDPOINTS),
     ("sites", site_polls::ENDPOINTS),
+    ("sites", drains::ENDPOINTS),
     ("ai", ai::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),

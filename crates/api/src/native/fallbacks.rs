@@ -1,9 +1,13 @@
 //! Handlers for fallback rules.
 
 use rollcall_api_types::Page;
-use rollcall_api_types::fallbacks::{Fallback, FallbackReport, ListFallbacks, RemoveFallback, SetFallback};
+use rollcall_api_types::fallbacks::{
+    BorrowingService, Fallback, FallbackReport, ListBorrowingServices, ListFallbacks, RemoveFallback,
+    SetFallback,
+};
 use rollcall_app::audit::Changed;
 use rollcall_app::fallbacks::administration;
+use rollcall_app::naming::borrowed;
 use rollcall_node::{Subject, Verb};
 use serde_json::json;
 
@@ -12,6 +16,11 @@ use crate::native::{Failure, Request, Row, row};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         row::<ListFallbacks, _>(Verb::Read, |_| Subject::Namespaces, list),
+        row::<ListBorrowingServices, _>(
+            Verb::Read,
+            |query| Subject::Services(query.namespace.as_deref()),
+            borrowing,
+        ),
         // A rule grants access, as a permission does.
         row::<SetFallback, _>(Verb::Operate, |_| Subject::Users, set),
         row::<RemoveFallback, _>(Verb::Operate, |_| Subject::Users, remove),
@@ -24,6 +33,10 @@ async fn list(request: Request<ListFallbacks>) -> Result<Page<Fallback>, Failure
         &request.sender,
         &request.query,
     )?)
+}
+
+async fn borrowing(request: Request<ListBorrowingServices>) -> Result<Page<BorrowingService>, Failure> {
+    Ok(borrowed::services(request.app.application(), request.sender.scope, request.query).await?)
 }
 
 async fn set(request: Request<SetFallback>) -> Result<FallbackReport, Failure> {

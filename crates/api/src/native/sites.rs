@@ -1,8 +1,13 @@
 //! Handlers for the administration of sites.
 
+use rollcall_api_types::drains::{
+    DrainReport, Drains, EndSiteDrain, EndedDrain, ListSiteDrains, SetSiteDrain,
+};
 use rollcall_api_types::sites::{ListSites, RemoveSite, SetSite, SiteChange, SitesReport};
-use rollcall_app::sites::{administration, report};
+use rollcall_app::audit::Changed;
+use rollcall_app::sites::{self, administration, report};
 use rollcall_node::{Subject, Verb};
+use serde_json::json;
 
 use crate::native::{Failure, Request, Row, row};
 
@@ -12,6 +17,9 @@ pub(super) fn rows() -> Vec<Row> {
         // A site holds credentials, and makes nodes send requests.
         row::<SetSite, _>(Verb::Operate, |_| Subject::Users, set),
         row::<RemoveSite, _>(Verb::Operate, |_| Subject::Users, remove),
+        row::<ListSiteDrains, _>(Verb::Read, |_| Subject::Namespaces, list_drains),
+        row::<SetSiteDrain, _>(Verb::Operate, |_| Subject::Cluster, set_drain),
+        row::<EndSiteDrain, _>(Verb::Operate, |_| Subject::Cluster, end_drain),
     ]
 }
 
@@ -33,4 +41,30 @@ async fn remove(request: Request<RemoveSite>) -> Result<(), Failure> {
     let changed = administration::remove(request.app.application(), &request.query.name).await?;
     request.notes.changed([changed]);
     Ok(())
+}
+
+async fn list_drains(request: Request<ListSiteDrains>) -> Result<Drains, Failure> {
+    Ok(sites::list_drains(
+        request.app.exec().node(),
+        &request.sender.scope,
+    ))
+}
+
+async fn set_drain(request: Request<SetSiteDrain>) -> Result<DrainReport, Failure> {
+    let app = request.app.application();
+    let report = sites::set_drain(app, &request.sender, &request.query, &request.body).await?;
+    request.notes.changed((!report.dry_run).then(|| Changed {
+        before: json!(report.replaced),
+        after: json!(report.drain),
+    }));
+    Ok(report)
+}
+
+async fn end_drain(request: Request<EndSiteDrain>) -> Result<EndedDrain, Failure> {
+    let report = sites::end_drain(request.app.application(), &request.query)?;
+    request.notes.changed((!report.dry_run).then(|| Changed {
+        before: json!(report.ended),
+        after: json!(null),
+    }));
+    Ok(report)
 }

@@ -21,6 +21,7 @@ use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::secret_item::SecretItem;
 use rollcall_domain::backup::whole_file::Writer;
 use rollcall_domain::users::item::UserItem;
+use rollcall_node::fallbacks::is_drain_record;
 use rollcall_node::{Node, NodeError};
 use rollcall_platform::work_limit::WorkPermit;
 use rollcall_wire::document::LONG;
@@ -424,6 +425,8 @@ impl Backup {
 fn operator_data(node: &Node, bucket: usize) -> Vec<Item> {
     let registry = node.registry();
     let mut found = registry.operator_data(bucket);
+    // A backup is restored later, or at another site.
+    found.retain(|op| !matches!(op, RowOp::Record { key, .. } if is_drain_record(key)));
     for op in &mut found {
         // Instances count more than settings. Otherwise the settings would keep the instances from coming back.
         if let RowOp::Record {

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rollcall_api_types::fallbacks::{BorrowingService, FallbacksQuery};
 use rollcall_api_types::naming::{
     BorrowedInstance, BorrowedShare, InstanceStatus, InstancesQuery, ServiceFallback, ServiceSelector,
 };
@@ -167,6 +168,60 @@ pub async fn list(
         }
     });
     Ok(page.await)
+}
+
+/// One page of the services that borrow now.
+///
+/// # Errors
+/// The namespace or the cursor is wrong.
+pub async fn services(
+    app: &Application,
+    scope: Scope,
+    query: FallbacksQuery,
+) -> Result<Page<BorrowingService>, ApiError> {
+    let within = ServiceFilter::of_namespace(query.namespace)?;
+    let after = query.paging.after::<String>()?.unwrap_or_default();
+    let limit = query.paging.limit.get();
+    let page = app.scans().page(move |node, _| {
+        let rules = node.fallbacks.rules();
+        let namespaces = BTreeSet::from_iter(rules.iter().map(|rule| &rule.namespace));
+        let mut found = BTreeMap::new();
+        for namespace in namespaces.into_iter().filter(|id| within.has_namespace(id)) {
+            let lent = node.fallbacks.sources().borrowed_names(&rules, namespace, None);
+            let mut candidates = BTreeSet::from_iter(lent.into_keys());
+            candidates.extend(node.registry().catalog().in_namespace(namespace));
+            for service in candidates.iter().filter(|service| scope.shows(*service)) {
+                found.extend(borrowing_service(node, service).map(|it| (service.as_str().to_owned(), it)));
+            }
+        }
+        let total = found.len();
+        found.retain(|place, _| *place > after);
+        Page {
+            next: found
+                .keys()
+                .nth(limit - 1)
+                .filter(|_| found.len() > limit)
+                .map(Cursor::of),
+            items: found.into_values().take(limit).collect(),
+            total: Some(total),
+            missing: Vec::new(),
+        }
+    });
+    Ok(page.await)
+}
+
+fn borrowing_service(node: &Node, service: &ServiceKey) -> Option<BorrowingService> {
+    let found = node.fallbacks.borrowing(service)?;
+    (!found.borrowed.is_empty()).then(|| BorrowingService {
+        service: names::name_of(service),
+        sources: found
+            .borrowed
+            .iter()
+            .map(|(source, _)| names::name_of(source))
+            .collect(),
+        instances: found.borrowed.iter().map(|(_, instances)| instances.len()).sum(),
+        drained: found.has_moved(),
+    })
 }
 
 fn status_of(borrowed: &Instance) -> InstanceStatus {

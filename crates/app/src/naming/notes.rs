@@ -23,6 +23,14 @@ use crate::sender::Sender;
 /// Shortest and longest duration of an override, in milliseconds.
 const DURATIONS: std::ops::RangeInclusive<u64> = 1_000..=365 * 86_400_000;
 
+/// Checks the field `duration` of an override or a drain.
+pub(crate) fn check_duration(duration: Span) -> Result<(), ApiError> {
+    match DURATIONS.contains(&duration.0) {
+        true => Ok(()),
+        false => Err(ApiError::invalid("duration", "want 1s to 365d")),
+    }
+}
+
 /// Who sets an override, why, and until when.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Intent {
@@ -66,9 +74,7 @@ impl Intent {
                 "want one line without control characters",
             ));
         }
-        if duration.is_some_and(|duration| !DURATIONS.contains(&duration.0)) {
-            return Err(ApiError::invalid("duration", "want 1s to 365d"));
-        }
+        duration.map_or(Ok(()), check_duration)?;
         let user = sender.event_author(None).and_then(|author| author.user.clone());
         let since = Time(node.registry().clock().cluster_time(now).0);
         Ok(Intent {

@@ -107,6 +107,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
     }
     dubbo::excuse(app, &sender.scope, &mut problems).await;
     problems.retain(|problem| !dismissal::covers(app.executor().node(), problem));
+    site_problems::note_drains(app.executor().node(), &sender.scope, &within, &mut problems);
     let (notes, problems) = problems.into_iter().partition(|problem| problem.kind.is_note());
     let minutes = parts.answers.iter().flat_map(|(_, part)| &part.minutes);
     let (problems, n_problems) = fold(problems);

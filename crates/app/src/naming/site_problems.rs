@@ -6,12 +6,13 @@ use rollcall_api_types::Time;
 use rollcall_api_types::naming::{Problem, ProblemKind};
 use rollcall_api_types::sites::SiteReader;
 use rollcall_core::RemoteNamespace;
-use rollcall_node::Subject;
 use rollcall_node::rights::Scope;
+use rollcall_node::{Node, Subject};
 use rollcall_sites::reader::STALE_AFTER;
 
 use crate::application::Application;
 use crate::naming::filters::ServiceFilter;
+use crate::naming::names;
 
 /// Largest number of addresses, and of namespaces, that a note names.
 const NAMED_MAX: usize = 10;
@@ -62,6 +63,39 @@ pub(super) fn unknown(app: &Application, scope: &Scope, within: &ServiceFilter) 
         ..Problem::new(ProblemKind::SiteUnknown)
     });
     problems.collect()
+}
+
+/// Replaces what a drain causes with one note for its namespace.
+pub(super) fn note_drains(node: &Node, scope: &Scope, within: &ServiceFilter, problems: &mut Vec<Problem>) {
+    problems.retain(|problem| !is_due_to_drain(node, problem));
+    let drained = node.fallbacks.drained();
+    let shown = drained
+        .iter()
+        .filter(|(id, _)| within.has_namespace(id) && scope.shows(Subject::Namespace(id)));
+    let notes = shown.filter_map(|(id, until)| {
+        Some(Problem {
+            until: Some(Time((*until)?.0)),
+            message: Some(id.to_string()),
+            ..Problem::new(ProblemKind::ReadBySites)
+        })
+    });
+    problems.extend(notes);
+}
+
+/// True for what is intended while a drain has moved the callers of a service.
+fn is_due_to_drain(node: &Node, problem: &Problem) -> bool {
+    let has_moved = |name| {
+        node.fallbacks
+            .borrowing(&names::known_key(name))
+            .is_some_and(|found| found.has_moved())
+    };
+    matches!(
+        problem.kind,
+        ProblemKind::NoHealthyInstance | ProblemKind::KeptList | ProblemKind::ProductionBorrows
+    ) && problem
+        .subject
+        .as_ref()
+        .is_some_and(|name| node.fallbacks.is_drained(&name.namespace) && has_moved(name))
 }
 
 /// The polls of one account.

@@ -3,6 +3,7 @@
 use rollcall_api_types::sites::{SiteBody, SiteChange, check_site_name};
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::parts::sites::{Command, LEVEL, MAX_SITES, Outcome, Site};
+use rollcall_net::tls::trust::only_certificates;
 use serde_json::{Value, json};
 use smol_str::SmolStr;
 
@@ -44,7 +45,7 @@ pub async fn set(
         urls: checks::distinct(&body.urls, site_polls::check_url)?,
         namespaces: checks::distinct(&body.namespaces, checks::namespace)?,
         token: body.token.as_deref().map(|token| token.trim().to_owned()),
-        ca: body.ca.clone(),
+        ca: body.ca.as_deref().map(only_certificates),
     };
     checks::check_open_access(body, app.executor().node().rights().login())?;
     app.store().catch_up().await.map_err(ApiError::unavailable)?;

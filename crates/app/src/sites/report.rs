@@ -31,6 +31,9 @@ pub(crate) struct SitesHere {}
 pub(crate) struct MemberPolls {
     sources: Vec<PolledSource>,
     readers: Vec<SiteReader>,
+    /// Members of 0.6.0 do not tell them.
+    #[serde(default)]
+    older_readers: Vec<SiteReader>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -56,16 +59,28 @@ impl Question for SitesHere {
                 has_polled: status.has_polled,
                 lists: status.lists,
             });
-        let mut readers = app.site_polls().readers();
-        readers.retain_mut(|reader| {
-            reader.namespaces.retain(is_shown);
-            !reader.namespaces.is_empty()
-        });
+        let shown = |mut readers: Vec<SiteReader>| {
+            readers.retain_mut(|reader| {
+                reader.namespaces.retain(is_shown);
+                !reader.namespaces.is_empty()
+            });
+            readers
+        };
         MemberPolls {
             sources: sources.collect(),
-            readers,
+            readers: shown(app.site_polls().readers()),
+            older_readers: shown(app.site_polls().readers_ignoring_drains()),
         }
     }
+}
+
+/// The readers of a namespace that would ignore its drain.
+pub(super) fn older_readers(polls: &Answers<MemberPolls>, namespace: &str) -> Vec<SiteReader> {
+    let all = polls.answers.iter().flat_map(|(_, member)| &member.older_readers);
+    merged(
+        all.filter(|reader| reader.namespaces.iter().any(|id| id == namespace))
+            .cloned(),
+    )
 }
 
 /// The sites and the readers of this cluster. Needs no quorum.

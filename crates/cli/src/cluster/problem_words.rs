@@ -44,6 +44,20 @@ fn unknown_source(source: &str, n_rules: usize) -> String {
     format!("no site provides {source}, a source of {rules}")
 }
 
+fn readers_or_drain(problem: &Problem, message: &str) -> String {
+    match problem.until {
+        Some(until) => format!("{message} is drained until {}", exact(until)),
+        None => format!("another site reads {message}"),
+    }
+}
+
+fn advice_on_sites(problem: &Problem) -> String {
+    match problem.until.and(problem.message.as_ref()) {
+        Some(id) => format!("Its calls go to other sites where they can. `rollcall sites drain -n {id} --undo` ends that"),
+        None => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
+    }
+}
+
 fn denied_secrets(name: &str) -> String {
     format!(
         "listeners lack the permission for the secrets in {name}, so they get no change, and no content at their next start"
@@ -101,7 +115,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
         Kind::SiteUnreachable => format!("{node} cannot read a site{aside}"),
         Kind::SiteUnknown => unknown_source(message, count),
-        Kind::ReadBySites => format!("another site reads {message}"),
+        Kind::ReadBySites => readers_or_drain(problem, message),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
@@ -190,7 +204,7 @@ fn advice(problem: &Problem) -> String {
         Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
         Kind::SiteUnreachable => "Stale lists are only the last resort, and missing ones add nothing. See `rollcall sites list`".into(),
         Kind::SiteUnknown => "It adds nothing; backups have rules, but no sites. Run `rollcall sites set`, or see `rollcall fallbacks list -A`".into(),
-        Kind::ReadBySites => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
+        Kind::ReadBySites => advice_on_sites(problem),
         Kind::NoHealthyInstance | Kind::KeptList => advice_on_instances(problem, &subject),
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),

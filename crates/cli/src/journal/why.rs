@@ -20,6 +20,7 @@ use crate::naming::{borrowed, lending};
 use crate::output::colour::Tone;
 use crate::output::times::{age, exact};
 use crate::output::{Output, counted};
+use crate::site_remarks::SiteRemarks;
 
 /// The number of events below an instance that clients cannot call, or could not call before.
 const EVENTS_SHOWN: usize = 3;
@@ -73,7 +74,11 @@ pub(crate) async fn run(call: &Invocation, arguments: WhyArguments) -> Result<Ou
         );
         return Err(CommandError::Failed(text));
     }
-    Ok(Outcome::without(call.show(&found, lines), &found.missing))
+    let sites = SiteRemarks::fetch(call).await;
+    Ok(Outcome::without(
+        call.show(&found, |found| lines(found, &sites)),
+        &found.missing,
+    ))
 }
 
 /// Says that other members may list something else.
@@ -82,7 +87,7 @@ fn doubt(found: &Explanation) -> Option<String> {
     Some(format!("this node's {state}. Ask another node too"))
 }
 
-fn lines(found: &Explanation) -> Output {
+fn lines(found: &Explanation, sites: &SiteRemarks) -> Output {
     let mut lines = Vec::from_iter(doubt(found).map(|doubt| (Tone::Warning, format!("Note: {doubt}."))));
     for service in &found.services {
         let refusals = found
@@ -98,6 +103,7 @@ fn lines(found: &Explanation) -> Output {
         let below = fallback
             .flat_map(|fallback| borrowed::explanation(fallback, service.usable))
             .chain(service.lending.iter().flat_map(lending::explanation))
+            .chain(sites.about(service))
             .chain(who_waits(service))
             .chain(refusals.iter().map(|refusal| about_refusal(refusal)))
             .chain(remedy(service, refusals.first().copied()))
@@ -244,7 +250,8 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
     }
     if found.n_borrowed() > 0 {
         let borrowed = counted(found.n_borrowed(), "borrowed instance");
-        let own = (found.registered > 0).then(|| format!(", and {} of {registered}", found.usable));
+        let n_own = found.called.saturating_sub(found.n_borrowed());
+        let own = (found.registered > 0).then(|| format!(", and {n_own} of {registered}"));
         let doubt = found.protect_threshold.map_or(
             "",
             |_| " None is healthy: the protection threshold of the source is the last resort.",

@@ -58,7 +58,7 @@ fn obstacles(remote: &RemoteSource) -> Vec<String> {
     let state = match remote.site.state {
         SiteState::Current => None,
         SiteState::Stale => Some(format!(
-            "{source} is stale: this node cannot read the site {site}. Its addresses may be dead, so it lends only while callers would have nothing else to call. See `rollcall sites list`."
+            "{source} is stale: this node gets no current lists from the site {site}. Its addresses may be dead, so it lends only while callers would have nothing else to call. See `rollcall sites list`."
         )),
         SiteState::Missing => Some(format!(
             "{source} is missing, and lends nothing: the site {site} is not set, or this node has not read it within 24 hours. See `rollcall sites list`."

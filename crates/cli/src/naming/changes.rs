@@ -15,6 +15,7 @@ use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::times::exact;
 use crate::output::{Output, counted, note};
+use crate::site_remarks::warn_of_readers;
 
 #[derive(Subcommand)]
 pub(crate) enum Change {
@@ -118,8 +119,7 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
     };
     match call.connection.call::<ChangeInstances>(&selector, &change).await {
         Ok(touched) => {
-            touched.fallbacks.iter().map(borrowed::warning).for_each(note);
-            touched.lending.iter().map(lending::warning).for_each(note);
+            warn(call, &change, &touched).await;
             let verb = if change.dry_run { "would touch" } else { &verb };
             Ok(call.show(&touched, |touched| summary(verb, touched)).into())
         }
@@ -140,6 +140,22 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
             )))
         }
         Err(refusal) => Err(refusal.into()),
+    }
+}
+
+/// Says whose calls the change affects through fallbacks.
+async fn warn(call: &Invocation, change: &InstanceChange, touched: &TouchedInstances) {
+    touched.fallbacks.iter().map(borrowed::warning).for_each(note);
+    touched.lending.iter().map(lending::warning).for_each(note);
+    if matches!(
+        change.action,
+        InstanceAction::Disable | InstanceAction::Quarantine
+    ) || change.weight == Some(0.0)
+    {
+        warn_of_readers(call, |id| {
+            touched.instances.iter().any(|it| it.service.namespace == id)
+        })
+        .await;
     }
 }
 

@@ -15,6 +15,7 @@ use crate::output::colour::Tone;
 use crate::output::note;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
+use crate::site_remarks::warn_of_readers;
 
 /// The number of names that a cell shows.
 const NAMES_IN_A_CELL: usize = 2;
@@ -78,6 +79,10 @@ pub(crate) async fn subscribers(call: &Invocation, arguments: Subscribers) -> Re
     // An older release has no fallbacks, and the list is right without these warnings.
     let warnings = lending::warnings(call, &query.services).await;
     warnings.into_iter().flatten().for_each(note);
+    warn_of_readers(call, |id| {
+        query.services.namespace.as_deref().is_none_or(|own| own == id)
+    })
+    .await;
     Ok(call.listed(
         &page,
         &format!("found no subscribers{selection}"),

@@ -63,7 +63,7 @@ pub(crate) struct Set {
 }
 
 /// An unset variable of a script must neither widen a rule nor mean the default namespace.
-fn not_blank(text: &str) -> Result<String, &'static str> {
+pub(crate) fn not_blank(text: &str) -> Result<String, &'static str> {
     match text.trim() {
         "" => Err("a name must not be blank"),
         name => Ok(name.to_owned()),

@@ -10,6 +10,7 @@ use std::path::Path;
 use clap::{Args, ValueHint};
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
+use rollcall_api_types::naming::{GetOverview, OverviewQuery, ProblemKind};
 use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
 use rollcall_domain::backup::account_report::AccountReport;
 use rollcall_domain::backup::whole_file::is_end;
@@ -102,9 +103,10 @@ pub(crate) async fn run(
         secrets.unwrap_or_default(),
     );
     let keys = missing_keys(client).await.unwrap_or_default();
+    let sites = unknown_sites(client).await.unwrap_or_default();
     let effects = outside_effects::report(source.check.outside_effects(), arguments.disable_webhooks);
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{effects}"
+        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{sites}{effects}"
     ))
 }
 
@@ -123,6 +125,24 @@ async fn missing_keys(client: &Connection) -> Option<String> {
         format!(
             "warning: contents with secrets are refused until encryption_keys_file has the keys with these ids: {}\n",
             Printable(ids.join(", "))
+        )
+    })
+}
+
+/// Warns of rules whose site this cluster lacks, as `rollcall status` does.
+async fn unknown_sites(client: &Connection) -> Option<String> {
+    let query = OverviewQuery {
+        namespace: None,
+        minutes: Some(0),
+    };
+    let problems = client.call::<GetOverview>(&query, &()).await.ok()?.problems;
+    let unknown = problems.iter().filter(|it| it.kind == ProblemKind::SiteUnknown);
+    let sources = Vec::from_iter(unknown.filter_map(|it| it.message.as_deref()));
+    (!sources.is_empty()).then(|| {
+        format!(
+            "warning: no site provides {}, so fallback rules borrow nothing there. Run `rollcall sites set`; if the backup is \
+             of another site, set this cluster's own rules again\n",
+            Printable(sources.join(", "))
         )
     })
 }

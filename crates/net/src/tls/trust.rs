@@ -205,6 +205,21 @@ pub fn command_config(tls: &CommandTls) -> Result<ClientConfig, TlsError> {
     Servers::Named { roots, pinned, own }.config(identity, rustls::DEFAULT_VERSIONS)
 }
 
+/// A PEM text with nothing but its certificates. Files for proxies also have the private key. A damaged certificate stays damaged.
+pub fn only_certificates(pem: &str) -> String {
+    let mut is_inside = false;
+    let lines = pem
+        .split(['\r', '\n'])
+        .map(|line| line.trim_start_matches('\u{feff}').trim());
+    let kept = lines.filter(|line| {
+        if line.contains("-----") {
+            is_inside = *line == "-----BEGIN CERTIFICATE-----";
+        }
+        (is_inside && !line.is_empty()) || line.starts_with("-----END CERTIFICATE-----")
+    });
+    kept.flat_map(|line| [line, "\n"]).collect()
+}
+
 /// The configuration of a client without a certificate that trusts only the CAs of a site, given as PEM.
 ///
 /// # Errors

@@ -1,14 +1,19 @@
 //! `rollcall sites`.
 
-use std::path::PathBuf;
+mod drain;
+
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use rollcall_api_types::NoQuery;
+use rollcall_api_types::drains::Drains;
 use rollcall_api_types::sites::{
     ListSites, RemoveSite, SetSite, Site, SiteBody, SiteLists, SiteQuery, SiteReader, SiteState, SitesReport,
 };
-use rollcall_platform::files::saved_file;
+use rollcall_net::tls::trust::only_certificates;
+use rollcall_platform::files::saved_file::{self, TextError};
+use serde::Serialize;
 
 use crate::common_flags::json;
 use crate::connection::{ClientError, Connection};
@@ -18,6 +23,7 @@ use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::{Output, note, times};
 use crate::password::read_secret;
+use crate::site_remarks;
 
 /// Longest time for the response to `sites set`. The node probes the site, writes, and waits for the first polls.
 const SET_TIMEOUT: Duration = Duration::from_secs(60);
@@ -43,6 +49,18 @@ enum SiteAction {
         /// name of the site
         name: String,
     },
+    /// Moves the calls of a namespace from this cluster to other sites, for a time
+    #[command(arg = json())]
+    Drain(drain::DrainArguments),
+}
+
+/// What `sites list` prints.
+#[derive(Serialize)]
+struct Listing {
+    #[serde(flatten)]
+    report: SitesReport,
+    #[serde(flatten)]
+    drains: Drains,
 }
 
 #[derive(Args)]
@@ -69,9 +87,16 @@ struct SiteArguments {
 pub(crate) async fn run(call: &Invocation, arguments: Sites) -> Result<Outcome, CommandError> {
     match arguments.action.unwrap_or(SiteAction::List) {
         SiteAction::List => {
-            let report = call.connection.call::<ListSites>(&NoQuery {}, &()).await?;
-            Ok(Outcome::without(call.show(&report, listed), &report.missing))
+            let listing = Listing {
+                report: call.connection.call::<ListSites>(&NoQuery {}, &()).await?,
+                drains: site_remarks::drains(call).await?,
+            };
+            Ok(Outcome::without(
+                call.show(&listing, listed),
+                &listing.report.missing,
+            ))
         }
+        SiteAction::Drain(arguments) => drain::run(call, arguments).await,
         SiteAction::Set(arguments) => set(call, arguments).await,
         SiteAction::Remove { name } => {
             let query = SiteQuery { name };
@@ -84,12 +109,11 @@ pub(crate) async fn run(call: &Invocation, arguments: Sites) -> Result<Outcome, 
 async fn set(call: &Invocation, arguments: SiteArguments) -> Result<Outcome, CommandError> {
     // Only these files are for the site. Variables, profiles and settings have the credentials of this cluster.
     let token = arguments.token_file.as_deref().map(read_secret).transpose();
-    let ca = arguments.ca_file.as_deref().map(saved_file::read).transpose();
     let body = SiteBody {
         urls: arguments.urls,
         namespaces: arguments.namespace,
         token: token.map_err(ClientError::from)?,
-        ca: ca.map_err(|error| CommandError::Usage(format!("--ca-file wants a PEM file: {error}")))?,
+        ca: arguments.ca_file.as_deref().map(read_certificates).transpose()?,
         allow_open_access: arguments.allow_open_access,
     };
     let query = SiteQuery { name: arguments.name };
@@ -116,6 +140,26 @@ async fn set(call: &Invocation, arguments: SiteArguments) -> Result<Outcome, Com
     Ok(output.into())
 }
 
+fn read_certificates(path: &Path) -> Result<String, CommandError> {
+    let reason = match saved_file::read(path).map(|text| only_certificates(&text)) {
+        Ok(pem) if pem.is_empty() => {
+            return Err(CommandError::Failed(format!(
+                "--ca-file {} has no certificate in PEM format",
+                path.display()
+            )));
+        }
+        Ok(pem) => return Ok(pem),
+        Err(error) if matches!(error.cause, TextError::NotUtf8(_) | TextError::ZeroByte(_)) => format!(
+            "{} is binary, or in an unknown encoding; `openssl x509 -inform der -in FILE` converts DER",
+            path.display()
+        ),
+        Err(error) => error.to_string(),
+    };
+    Err(CommandError::Usage(format!(
+        "--ca-file wants a PEM file: {reason}"
+    )))
+}
+
 fn next_steps(site: &Site) -> Output {
     let name = &site.name;
     let mut lines = vec![format!("set the site {name}")];
@@ -132,7 +176,7 @@ fn missing_rules(site: &Site) -> impl Iterator<Item = String> {
     })
 }
 
-fn listed(report: &SitesReport) -> Output {
+fn listed(Listing { report, drains }: &Listing) -> Output {
     let mut parts = Vec::new();
     if report.sites.is_empty() {
         note("no sites; `rollcall sites set` adds one");
@@ -142,6 +186,13 @@ fn listed(report: &SitesReport) -> Output {
         parts.push(Output::plain_lines(report.sites.iter().map(urls)));
         parts.push(Output::plain_lines(report.sites.iter().flat_map(missing_rules)));
     }
+    let remote = drains
+        .drained_sources
+        .iter()
+        .map(|source| site_remarks::drained_source(source));
+    parts.push(Output::plain_lines(
+        drains.drains.iter().map(site_remarks::drained).chain(remote),
+    ));
     if !report.readers.is_empty() {
         let row = |reader: &SiteReader| {
             vec![

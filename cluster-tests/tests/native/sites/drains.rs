@@ -1,0 +1,184 @@
+//! West is drained.
+
+use anyhow::{Result, ensure};
+use reqwest::Method;
+
+use super::pair::Pair;
+use super::site::{ALSO_AT_WEST, AT_EAST, AT_WEST, Database, Site, instance, quick, service};
+use crate::api::Api;
+use crate::cli::shell::PATIENCE;
+
+pub(super) const DRAIN: &str = "rollcall sites drain -n prod --for 4h";
+pub(super) const UNDO: &str = "rollcall sites drain -n prod --undo";
+pub(super) const LIST_BOTH: &str = "rollcall fallbacks set -n prod --to prod@west --min-instances 9";
+
+#[tokio::test]
+async fn a_drain_moves_the_callers_of_both_sites_and_names_what_stays() -> Result<()> {
+    let pair = Pair::start().await?;
+    let database = Database::start()?;
+    for site in [&pair.east, &pair.west] {
+        site.persist(0, Method::POST, "db", &database.address).await?;
+    }
+    pair.east.register("zoned", AT_EAST).await?;
+    let pair = pair.mutual().await?;
+    let Pair { east, west, .. } = &pair;
+    let orders = service("orders");
+    let client = west.node().client().await?;
+    client
+        .register(&service("zoned"), &instance(AT_WEST)?.cluster("gpu"))
+        .await?;
+    client.subscribe(&orders, "").await?;
+    west.register("only-west", AT_WEST).await?;
+    west.register("pinned", AT_WEST).await?;
+    west.run("rollcall fallbacks set pinned -n prod --none").await?;
+    east.run(LIST_BOTH).await?;
+
+    let report = [
+        "2 services go",
+        "3 services stay",
+        "only-west",
+        "cluster gpu",
+        "no fallback rule",
+    ];
+    west.shell.shows(&format!("{DRAIN} --dry-run"), &report).await?;
+    west.lists_now("orders", &[AT_WEST]).await?;
+    west.shell.shows(DRAIN, &report).await?;
+    client.pushed_exactly(&orders, &[AT_EAST], PATIENCE).await?;
+    for name in ["orders", "only-west"] {
+        west.register(name, ALSO_AT_WEST).await?;
+        west.deregister(name, AT_WEST).await?;
+    }
+    for site in [east, west] {
+        site.lists("only-west", &[ALSO_AT_WEST]).await;
+        site.lists_now("orders", &[AT_EAST]).await?;
+        site.lists_now("db", &[&database.address]).await?;
+    }
+    west.lists_now("zoned", &[AT_WEST]).await?;
+    east.lists_now("zoned", &[AT_EAST, AT_WEST]).await?;
+
+    west.shell.shows(UNDO, &["ended the drain of prod"]).await?;
+    client.pushed_exactly(&orders, &[ALSO_AT_WEST], PATIENCE).await?;
+    east.lists("orders", &[AT_EAST, ALSO_AT_WEST]).await;
+    west.shell.shows(UNDO, &["prod is not drained"]).await
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_drain_is_shown_and_audited_but_is_no_problem_and_in_no_backup() -> Result<()> {
+    let pair = Pair::start().await?.mutual().await?;
+    let Pair { east, west, .. } = &pair;
+    east.run(LIST_BOTH).await?;
+    west.run(DRAIN).await?;
+    for command in ["status", "why orders -n prod", "sites list"] {
+        west.shell
+            .shows(&format!("rollcall {command}"), &["prod is drained until 2"])
+            .await?;
+    }
+    west.shell
+        .shows(
+            "rollcall why orders -n prod",
+            &["1 borrowed instance, and 0 of 1"],
+        )
+        .await?;
+    west.shell
+        .shows("rollcall audit", &["/rollcall/v1/drain"])
+        .await?;
+    assert_eq!(
+        west.shell.json("rollcall sites list").await?["drains"][0]["namespace"],
+        "prod"
+    );
+    assert_eq!(west.api().all("borrowing-services").await?[0]["drained"], true);
+    east.lists("orders", &[AT_EAST]).await;
+    for command in ["why orders -n prod", "sites list"] {
+        east.shell
+            .shows(&format!("rollcall {command}"), &["prod@west is drained"])
+            .await?;
+    }
+    let backup = west.run("rollcall backup saved && cat saved").await?;
+    ensure!(
+        backup.contains("prod@east") && !backup.contains("drains"),
+        "{backup}"
+    );
+
+    west.run(&format!("rollcall disable orders {AT_WEST} -n prod"))
+        .await?;
+    west.shell.shows("rollcall status", &["no problems"]).await?;
+    west.run(UNDO).await?;
+    west.has_problems("noHealthyInstance", 1).await;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn two_drained_sites_use_their_own_instances_until_one_drain_ends_by_itself() -> Result<()> {
+    let pair = Pair::start().await?.mutual().await?;
+    let Pair { east, west, .. } = &pair;
+    east.run(LIST_BOTH).await?;
+    west.run(DRAIN).await?;
+    east.lists("orders", &[AT_EAST]).await;
+    east.shell
+        .shows(DRAIN, &["the other site is drained too"])
+        .await?;
+    west.lists("orders", &[AT_WEST]).await;
+    east.lists_now("orders", &[AT_EAST]).await?;
+    west.run("rollcall sites drain -n prod --for 1s").await?;
+    east.lists("orders", &[AT_WEST]).await;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_drain_needs_an_operator_a_namespace_and_an_end() -> Result<()> {
+    let west = Site::start(quick(1).with_login()).await?;
+    for (arguments, code, reason) in [
+        ("sites drain --for 4h", 64, "--namespace"),
+        ("sites drain -n '' --for 4h", 64, "blank"),
+        ("sites drain -n prod", 64, "--for"),
+        ("sites drain -n prod --for 4h --undo", 64, "--undo"),
+        ("sites drain -n prod --for 366d", 1, "1s to 365d"),
+        ("sites drain -n typo --for 4h", 1, "no namespace typo"),
+        ("sites drain -n typo --undo", 1, "no namespace typo"),
+        ("quarantine -n prod --for 4h", 64, "needs an address"),
+    ] {
+        west.shell
+            .fails(&format!("rollcall {arguments}"), code, reason)
+            .await?;
+    }
+    let token = west
+        .node()
+        .operator()
+        .add_user("ann", &[("prod:*:*", "rw")])
+        .await?;
+    let ann = Api::anonymous(west.node()).with_token(&token);
+    let body = serde_json::json!({"duration": "1h"});
+    for (method, body) in [(Method::PUT, Some(body)), (Method::DELETE, None)] {
+        ann.refused(method, "drain?namespace=prod", body, 403, "forbidden")
+            .await?;
+    }
+    west.run("rollcall sites drain -n public --for 1h").await?;
+    assert_eq!(ann.get("drains").await?["drains"], serde_json::json!([]));
+    Ok(())
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_drain_needs_no_quorum_outlasts_restarts_and_yields_when_the_other_site_fails() -> Result<()> {
+    let pair = Pair::of(quick(1), quick(3)).await?.mutual().await?;
+    let Pair { east, west, .. } = &pair;
+    let orders = service("orders");
+    let others = &west.cluster.nodes()[1..];
+    others.iter().for_each(cluster_tests::Node::kill);
+    west.has_problems("noLeader", 1).await;
+    west.run(DRAIN).await?;
+    west.lists_now("orders", &[AT_EAST]).await?;
+    west.stop().await;
+    west.cluster.nodes().iter().for_each(cluster_tests::Node::start);
+    west.cluster.ready().await;
+    west.register("orders", AT_WEST).await?;
+    for node in west.cluster.nodes() {
+        node.http().list(&orders).await?.expect(&[AT_EAST])?;
+    }
+    east.node().kill();
+    west.lists("orders", &[AT_WEST]).await;
+    west.shell.shows(DRAIN, &["are not current"]).await
+}

@@ -1,0 +1,121 @@
+//! Drains: the calls of a namespace go to another site for a time.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::sites::SiteReader;
+use crate::{Json, MissingMember, Name, NoQuery, Nothing, Span, Time};
+
+crate::endpoints! {
+    /// Lists the drained namespaces that the caller may see, and the drained sources of their rules.
+    ListSiteDrains: GET "drains" (NoQuery, Nothing) -> Json<Drains>;
+    /// Moves the callers of a namespace to other sites, or gives its drain a new end. Only for operators. Needs no quorum.
+    SetSiteDrain: PUT "drain" (DrainQuery, Json<DrainBody>) -> Json<DrainReport>;
+    /// Ends the drain of a namespace, if it has one. Only for operators. Needs no quorum.
+    EndSiteDrain: DELETE "drain" (DrainQuery, Nothing) -> Json<EndedDrain>;
+}
+
+/// The drain that is changed.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct DrainQuery {
+    /// The id of its namespace.
+    pub namespace: String,
+    /// Only reports what would happen.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// How long a drain lasts.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct DrainBody {
+    /// From now on: 1s to 365d.
+    pub duration: Span,
+}
+
+/// A drained namespace of this cluster.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Drain {
+    /// Its id.
+    pub namespace: String,
+    /// When the drain ends.
+    pub until: Time,
+}
+
+/// All drains that a node knows.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Drains {
+    /// Those of this cluster.
+    pub drains: Vec<Drain>,
+    /// The namespaces that other sites had drained when their lists were last current, as `NAMESPACE@SITE`.
+    pub drained_sources: Vec<String>,
+}
+
+/// What a drain does to the services that have usable instances now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct DrainReport {
+    /// True when nothing was changed.
+    pub dry_run: bool,
+    /// The drain.
+    pub drain: Drain,
+    /// The drain that it replaces.
+    pub replaced: Option<Drain>,
+    /// The number of services whose callers move.
+    pub moving_count: usize,
+    /// The first 1,000 services whose callers stay.
+    pub staying: Vec<StayingService>,
+    /// The number of all those.
+    pub staying_count: usize,
+    /// The nodes of 0.6.0 that poll the namespace. Their callers do not move.
+    pub older_readers: Vec<SiteReader>,
+    /// The members that have not reported their readers. They get the drain when they are back.
+    pub missing: Vec<MissingMember>,
+}
+
+/// A service that a drain does not move.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct StayingService {
+    /// Its name.
+    pub service: Name,
+    /// Why it stays.
+    pub reason: StayReason,
+    /// The first ten clusters that would have no instance.
+    pub clusters: Vec<String>,
+}
+
+/// Why a drain does not move a service.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum StayReason {
+    /// No fallback rule gives it a source at another site.
+    NoRemoteRule,
+    /// The lists of its remote sources are stale or missing.
+    SiteNotCurrent,
+    /// Its current remote sources are drained too.
+    SiteDrained,
+    /// The other site has no usable instance for one of its clusters. Also stands for the reasons of later releases.
+    #[serde(other)]
+    NoUsableInstance,
+}
+
+/// What has ended.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct EndedDrain {
+    /// True when nothing was changed.
+    pub dry_run: bool,
+    /// The drain; null if there was none.
+    pub ended: Option<Drain>,
+}

@@ -1,0 +1,178 @@
+//! Sets, ends and lists drains. `rollcall_node::fallbacks` applies them.
+
+use rollcall_api_types::drains::{
+    Drain, DrainBody, DrainQuery, DrainReport, Drains, EndedDrain, StayReason, StayingService,
+};
+use rollcall_api_types::{ApiError, Time};
+use rollcall_consensus::StoreError;
+use rollcall_core::{Freshness, Millis, RemoteNamespace};
+use rollcall_node::fallbacks::{Borrowing, DrainedNamespaces};
+use rollcall_node::rights::Scope;
+use rollcall_node::{Node, Subject};
+
+use super::report::{SitesHere, older_readers};
+use crate::application::Application;
+use crate::member_questions::ask_all;
+use crate::naming::{names, notes};
+use crate::sender::Sender;
+
+/// The level of the members that apply drains. The store knows it also of those that are down.
+const LEVEL: u8 = 10;
+/// Largest number of services in a report.
+const MAX_SERVICES: usize = 1000;
+/// Largest number of clusters of each.
+const MAX_CLUSTERS: usize = 10;
+
+/// The drains that concern the namespaces of a scope.
+pub fn list_drains(node: &Node, scope: &Scope) -> Drains {
+    let rules = node.fallbacks.rules();
+    let is_shown = |id: &str| scope.shows(Subject::Namespace(id));
+    let is_shown_source = |id: &str| {
+        let shown = rules.iter().filter(|rule| is_shown(&rule.namespace));
+        shown
+            .flat_map(|rule| &rule.sources)
+            .any(|source| source.namespace == id)
+    };
+    let drained = node.fallbacks.drained();
+    let remote = drained
+        .keys()
+        .filter(|id| RemoteNamespace::is_qualified(id) && is_shown_source(id));
+    Drains {
+        drains: drained
+            .keys()
+            .filter(|id| is_shown(id))
+            .filter_map(|id| drain_of(node, id))
+            .collect(),
+        drained_sources: remote.map(ToString::to_string).collect(),
+    }
+}
+
+/// Drains a namespace, or gives its drain a new end.
+///
+/// # Errors
+/// The namespace or the duration is wrong, or a member would ignore the drain.
+pub async fn set_drain(
+    app: &Application,
+    sender: &Sender,
+    query: &DrainQuery,
+    body: &DrainBody,
+) -> Result<DrainReport, ApiError> {
+    let exec = app.executor();
+    let namespace = known_namespace(app, query)?;
+    notes::check_duration(body.duration)?;
+    app.store().check_level(LEVEL).or_else(|error| match error {
+        StoreError::Off => Ok(()), // Such a node has no rules, but may have readers.
+        error => Err(ApiError::unavailable(error)),
+    })?;
+    let polls = ask_all(app, sender, SitesHere {}).await;
+    let until = exec.node().registry().clock().cluster_time(exec.now()) + Millis(body.duration.0);
+    let report = DrainReport {
+        dry_run: query.dry_run,
+        drain: Drain {
+            namespace: namespace.to_owned(),
+            until: Time(until.0),
+        },
+        replaced: drain_of(exec.node(), namespace),
+        moving_count: 0,
+        staying: Vec::new(),
+        staying_count: 0,
+        older_readers: older_readers(&polls, namespace),
+        missing: polls.missing,
+    };
+    let scope = sender.scope.clone();
+    let report = app
+        .scans()
+        .run(move |node| with_services(node, &scope, report))
+        .await;
+    if !query.dry_run {
+        exec.with_node(|node, turn| node.set_drain(namespace, Some(until), turn));
+    }
+    Ok(report)
+}
+
+/// Ends the drain of a namespace, also one that this node has not heard of yet.
+///
+/// # Errors
+/// The namespace is wrong.
+pub fn end_drain(app: &Application, query: &DrainQuery) -> Result<EndedDrain, ApiError> {
+    let exec = app.executor();
+    let namespace = known_namespace(app, query)?;
+    let ended = drain_of(exec.node(), namespace);
+    if !query.dry_run {
+        exec.with_node(|node, turn| node.set_drain(namespace, None, turn));
+    }
+    Ok(EndedDrain {
+        dry_run: query.dry_run,
+        ended,
+    })
+}
+
+fn known_namespace<'a>(app: &Application, query: &'a DrainQuery) -> Result<&'a str, ApiError> {
+    let id = names::namespace(&query.namespace)?;
+    let node = app.executor().node();
+    let is_known = app.namespaces().exists(id)
+        || node.fallbacks.is_drained(id)
+        || !node.fallbacks.rules().in_namespace(id).is_empty()
+        || !node.registry().catalog().in_namespace(id).is_empty();
+    match is_known {
+        true => Ok(id),
+        false => Err(ApiError::not_found(format_args!("there is no namespace {id}"))),
+    }
+}
+
+fn drain_of(node: &Node, namespace: &str) -> Option<Drain> {
+    let until = (*node.fallbacks.drained().get(namespace)?)?;
+    Some(Drain {
+        namespace: namespace.to_owned(),
+        until: Time(until.0),
+    })
+}
+
+/// Adds what the drain of a report does to each service, by the decision that callers get.
+fn with_services(node: &Node, scope: &Scope, mut report: DrainReport) -> DrainReport {
+    let namespace = &report.drain.namespace;
+    let rules = node.fallbacks.rules();
+    let mut drained = DrainedNamespaces::clone(&node.fallbacks.drained());
+    drained.insert(namespace.into(), Some(Millis(report.drain.until.0)));
+    let lists = node.fallbacks.sources();
+    for service in node.registry().catalog().in_namespace(namespace) {
+        if !lists
+            .shown(&service)
+            .is_some_and(|own| own.instances().any(|it| it.is_usable()))
+        {
+            continue;
+        }
+        let found = lists.borrowing_with(&rules, &drained, &service);
+        if found.as_ref().is_some_and(Borrowing::has_moved) {
+            report.moving_count += 1;
+            continue;
+        }
+        report.staying_count += 1;
+        if report.staying.len() < MAX_SERVICES && scope.shows(&service) {
+            let clusters = found.iter().flat_map(Borrowing::unserved_clusters);
+            report.staying.push(StayingService {
+                service: names::name_of(&service),
+                reason: reason_to_stay(node, found.as_ref()),
+                clusters: clusters.take(MAX_CLUSTERS).map(ToString::to_string).collect(),
+            });
+        }
+    }
+    report
+}
+
+fn reason_to_stay(node: &Node, found: Option<&Borrowing>) -> StayReason {
+    let Some(found) = found.filter(|found| found.rule.has_remote_source()) else {
+        return StayReason::NoRemoteRule;
+    };
+    let mut current = Vec::from_iter(found.rule.sources.iter().map(|source| &source.namespace));
+    current.retain(|id| {
+        RemoteNamespace::is_qualified(id) && node.fallbacks.sources().freshness(id) == Freshness::Current
+    });
+    if current.is_empty() {
+        StayReason::SiteNotCurrent
+    } else if current.iter().all(|id| node.fallbacks.is_drained(id)) {
+        StayReason::SiteDrained
+    } else {
+        StayReason::NoUsableInstance
+    }
+}
