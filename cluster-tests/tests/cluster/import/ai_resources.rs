@@ -1,4 +1,4 @@
-//! `rollcall migrate check`, with a mock that has the AI resources of Nacos 3.3.
+//! `rollcall migrate`, with a mock that has the AI resources and the stale copies of Nacos 3.3.
 
 use anyhow::Result;
 use cluster_tests::command_line::rollcall;
@@ -72,4 +72,31 @@ async fn a_check_names_the_ai_resources_that_stay_behind() -> Result<()> {
         2,
         &["the skills of namespace dev", "agent dev new"],
     )
+}
+
+/// RP-2
+#[tokio::test]
+async fn the_copy_of_a_removed_configuration_is_not_counted() -> Result<()> {
+    let row = |namespace, data_id| json!({"namespaceId": namespace, "groupName": "G", "dataId": data_id, "content": "new", "md5": md5("new")});
+    let all = [row("", "changed"), row("public", "changed"), row("", "removed")];
+    let mut state = nacos();
+    state.fixed.extend([
+        ("/v3/admin/cs/config/list?*", (200, page(&all))),
+        ("/v3/admin/cs/config/list", (200, page(&[]))),
+        ("/v3/admin/cs/config?changed", (200, row("public", "changed"))),
+        (
+            "/v3/admin/cs/config",
+            (404, json!({"code": 20004, "message": "resource not found"})),
+        ),
+        (AGENTS, (200, page(&[]))),
+    ]);
+    let (cluster, mock) = (start(&[]).await, Mock::start(state).await?);
+    for (command, count) in [("check", "configurations 1"), ("import", "configurations 1 1")] {
+        says(
+            &rollcall(cluster.node(0), &["migrate", command, &mock.url("/nacos")]).await?,
+            0,
+            &[count],
+        )?;
+    }
+    Ok(())
 }

@@ -309,3 +309,20 @@ async fn a_dump_in_a_zip_file_does_not_become_a_configuration() -> Result<()> {
     ensure!(content(node, ["", "backup", "nacos.sql"]).await? == "404");
     Ok(())
 }
+
+/// RP-1
+#[tokio::test]
+async fn a_dump_of_nacos_3_brings_what_it_serves() -> Result<()> {
+    let dump = "INSERT INTO config_info (data_id, group_id, tenant_id, src_user, content) VALUES
+        ('changed', 'G', '', 'nacos_namespace_migrate', 'old'), ('changed', 'G', 'public', 'ann', 'new'),
+        ('removed', 'G', '', 'nacos_namespace_migrate', 'old');";
+    let cluster = start(&[AWAITS]).await;
+    let printed = import_file(cluster.node(0), dump.as_bytes(), &[]).await?;
+    let text = format!("{printed:?}");
+    ensure!(
+        printed.code == 0 && text.contains("public G removed is only under"),
+        "{text}"
+    );
+    ensure!(content(cluster.node(0), ["", "G", "changed"]).await? == "new");
+    Ok(())
+}

@@ -54,6 +54,7 @@ async fn each_bad_file_is_named_with_its_cause() -> Result<()> {
     for line in [
         "rollcall: 13 files have a mistake",
         "conf/G/shallow.yaml: want files NAMESPACE/GROUP/DATA_ID",
+        "for a flat folder, add -g DEFAULT_GROUP",
         "G/deep: want files",
         ".yaml: the data id may have only",
         "G/%2E%2E%2Fa: the data id may have only",

@@ -186,6 +186,10 @@ async fn dump(pipeline: &mut Pipeline<'_>, survey: &Survey, input: &Input<'_>) -
         .iter()
         .for_each(|warning| pipeline.report.warn(warning));
     survey
+        .copy_warnings()
+        .iter()
+        .for_each(|warning| pipeline.report.warn(warning));
+    survey
         .problems
         .iter()
         .for_each(|problem| pipeline.report.fail(problem));

@@ -34,22 +34,30 @@ pub(crate) async fn all(nacos: &AdminClient, created: &[Namespace]) -> Result<Li
     for namespace in rest {
         progress.add(listing.add(nacos, namespace).await?);
     }
-    // Nacos 3 keeps a copy of the default namespace under the empty id, for a downgrade.
     if nacos.is_v3().await? {
-        let public = listing
-            .names
-            .iter()
-            .filter(|name| name.namespace == DEFAULT_NAMESPACE);
-        let copies = public.map(|name| ConfigName {
-            namespace: String::new(),
-            ..name.clone()
-        });
-        listing.names = &listing.names - &copies.collect();
+        listing.drop_downgrade_copies(nacos).await;
     }
     Ok(listing)
 }
 
 impl Listing {
+    /// Nacos 3 keeps a copy of the default namespace under the empty id, for a downgrade. Without its compatibility mode, it
+    /// still lists the copies of removed configurations.
+    async fn drop_downgrade_copies(&mut self, nacos: &AdminClient) {
+        let mut copies = BTreeSet::new();
+        for name in self.names.iter().filter(|name| name.namespace.is_empty()) {
+            let twin = ConfigName {
+                namespace: DEFAULT_NAMESPACE.into(),
+                ..name.clone()
+            };
+            // After an error the name stays, and the import reports it.
+            if self.names.contains(&twin) || matches!(nacos.configuration(name).await, Ok(None)) {
+                copies.insert(name.clone());
+            }
+        }
+        self.names = &self.names - &copies;
+    }
+
     /// Returns the number of new names.
     async fn add(&mut self, nacos: &AdminClient, namespace: &str) -> Result<u64, NacosError> {
         let n_before = self.names.len();

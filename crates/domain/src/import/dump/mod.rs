@@ -8,10 +8,13 @@
 //! | `input.rs`, `splitter.rs` | cut the bytes into statements and rows |
 //! | `dialect.rs` | which database has written the dump |
 //! | `parse.rs` | statements and values |
-//! | `tables.rs`, `rows.rs` | the tables of Nacos, and their rows |
+//! | `tables.rs`, `rows.rs`, `configuration_row.rs` | the tables of Nacos, and their rows |
 //! | `live_rows.rs` | which rows later statements replace or delete |
+//! | `downgrade_copies.rs` | which rows Nacos 3 keeps, but does not serve |
 
+mod configuration_row;
 mod dialect;
+mod downgrade_copies;
 mod input;
 mod live_rows;
 mod parse;
@@ -25,21 +28,20 @@ use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, Read};
 
-use md5::{Digest, Md5};
-use rollcall_consensus::parts::configurations::Attributes;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::model::configuration_key::namespace_of;
 use smol_str::SmolStr;
-use xxhash_rust::xxh3::xxh3_128;
 
+use self::configuration_row::{fill, has_md5_of_row, names, tag_key};
 use self::dialect::{Backslash, Reading};
+pub use self::downgrade_copies::CopyWarning;
+use self::downgrade_copies::DowngradeCopies;
 use self::live_rows::{LiveRows, RowNumber};
 use self::rows::{Change, Fields, Row, Rows};
 use self::splitter::MAX_BYTES;
 use self::tables::Table;
 use super::Item;
 use super::permissions::{may_be_void, stored_user_name};
-use crate::configs::draft::kind_of;
 
 /// Why a row or a statement cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -160,6 +162,7 @@ pub struct Survey {
     tags: HashMap<u128, String>,
     reading: Reading,
     gone: HashSet<RowNumber>,
+    copies: DowngradeCopies,
     trial: Trial,
 }
 
@@ -254,9 +257,14 @@ impl Survey {
         let created = rows.created.keys().filter(|(_, table)| !table.has_common_name());
         of_nacos.extend(created.map(|(database, _)| database.clone()));
         let is_nacos_3 = rows.created.keys().any(|(_, table)| *table == Table::AiResources)
+            || survey.copies.show_nacos_3()
             || found
                 .iter()
                 .any(|(.., finding)| matches!(finding, Finding::AiResource));
+        let n_replaced = live.gone.len();
+        if is_nacos_3 {
+            survey.copies.leave_out(&mut live.gone);
+        }
         found.retain(|(number, ..)| !live.gone.contains(number));
         survey.keep(found, &of_nacos, is_nacos_3.then_some("3"));
         let is_reported = survey
@@ -276,7 +284,7 @@ impl Survey {
             .extend(rows.conventions().awaits_last_line.then_some(Warning::NoLastLine));
         survey
             .warnings
-            .extend((!live.gone.is_empty()).then_some(Warning::ReplacedRows(live.gone.len())));
+            .extend((n_replaced > 0).then_some(Warning::ReplacedRows(n_replaced)));
         let conventions = rows.conventions();
         survey.gone = live.gone;
         survey.trial = Trial {
@@ -350,6 +358,9 @@ impl Survey {
         self.trial.has_broken_rows |= fields.as_ref().is_err_and(|cause| *cause != Cause::ComputedRows);
         if let (Some(target), Ok(fields)) = (&target, &fields) {
             live.insert(number, target, fields);
+            if target.table == Table::Configurations {
+                self.copies.see(number, target, fields);
+            }
         }
         let is_unclear = has_backslash && self.reading == Reading::Undecided;
         match (table, fields) {
@@ -367,6 +378,11 @@ impl Survey {
             _ if is_unclear => Finding::Problem(Cause::UnclearBackslash),
             (_, Ok(fields)) => small_row(table, fields).unwrap_or_else(Finding::Problem),
         }
+    }
+
+    /// What people should know beside [`Survey::warnings`].
+    pub fn copy_warnings(&self) -> &[CopyWarning] {
+        &self.copies.warnings
     }
 
     /// Reads the same dump again, and yields its configurations. After an error of the source, stop asking.
@@ -390,7 +406,11 @@ impl Survey {
     fn configuration(&self, row: Row) -> Result<Item, Problem> {
         let (line, is_unclear) = (row.line, row.has_backslash && self.reading == Reading::Undecided);
         let problem = |name, cause| Problem { line, name, cause };
-        let mut fields = row.fields().map_err(|cause| problem(None, cause))?;
+        let updated = row
+            .target
+            .as_ref()
+            .and_then(|target| target.updated_data_ids.clone());
+        let mut fields = row.fields().map_err(|cause| problem(updated, cause))?;
         let mut item = names(&mut fields).map_err(|cause| problem(None, cause))?;
         let filled = if is_unclear {
             Err(Cause::UnclearBackslash)
@@ -423,13 +443,6 @@ pub fn full_name(item: &Item) -> String {
         item.group,
         item.data_id
     )
-}
-
-/// `None` if the row has no MD5.
-fn has_md5_of_row(fields: &Fields) -> Option<bool> {
-    let digits = fields.text("md5").filter(|digits| digits.len() == 32)?;
-    let expected = u128::from_str_radix(digits, 16).ok()?;
-    Some(Md5::digest(fields.text("content")?)[..] == expected.to_be_bytes())
 }
 
 fn small_row(table: Option<Table>, mut fields: Fields) -> Result<Finding, Cause> {
@@ -465,39 +478,4 @@ fn small_row(table: Option<Table>, mut fields: Fields) -> Result<Finding, Cause>
             return Err(Cause::NoStatement);
         }
     }))
-}
-
-/// An item with the names in a row, and nothing else.
-fn names(fields: &mut Fields) -> Result<Item, Cause> {
-    Ok(Item {
-        namespace: fields.optional("tenant_id")?.unwrap_or_default(),
-        data_id: fields.required("data_id")?,
-        group: fields.required("group_id")?,
-        ..Item::default()
-    })
-}
-
-fn fill(item: &mut Item, fields: &mut Fields) -> Result<(), Cause> {
-    item.content = fields.required("content")?;
-    let by_name = (!fields.has("type")).then(|| kind_of(&item.data_id).into());
-    let mut attribute = |column| Ok::<_, Cause>(fields.optional(column)?.map(SmolStr::from));
-    item.attributes = Attributes {
-        kind: attribute("type")?.or(by_name),
-        app: attribute("app_name")?,
-        tags: None,
-        description: attribute("c_desc")?,
-        purpose: attribute("c_use")?,
-        effect: attribute("effect")?,
-        schema: attribute("c_schema")?,
-        encrypted_key: attribute("encrypted_data_key")?,
-    };
-    Ok(())
-}
-
-fn tag_key(item: &Item) -> u128 {
-    xxh3_128(
-        [&*item.namespace, &item.group, &item.data_id]
-            .join("\n")
-            .as_bytes(),
-    )
 }

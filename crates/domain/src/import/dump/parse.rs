@@ -44,6 +44,8 @@ pub(super) struct Target {
     /// The columns in lower case; none if the statement names none.
     pub(super) columns: Vec<String>,
     pub(super) on_duplicate: OnDuplicate,
+    /// The data ids in the conditions of an `UPDATE`, for its report.
+    pub(super) updated_data_ids: Option<String>,
 }
 
 /// What a statement does with a row whose key an earlier row has.
@@ -129,6 +131,7 @@ pub(super) fn statement(dialect: &dyn Dialect, sql: &str) -> Result<Statement, P
         database: names.pop(),
         columns: Vec::new(),
         on_duplicate,
+        updated_data_ids: None,
     };
     if parser.consume_token(&Token::LParen) {
         target.columns = columns(&mut parser);
@@ -137,7 +140,10 @@ pub(super) fn statement(dialect: &dyn Dialect, sql: &str) -> Result<Statement, P
         "create" => Statement::Create(target),
         "delete" => Statement::Delete(target, filter(&mut parser)),
         "drop" | "truncate" => Statement::Delete(target, Filter::default()),
-        "update" => Statement::Computed(target),
+        "update" => Statement::Computed(Target {
+            updated_data_ids: updated_data_ids(&mut parser),
+            ..target
+        }),
         _ if parser.parse_keyword(Keyword::SET) => {
             let cells;
             (target.columns, cells) = parser.parse_comma_separated(assignment)?.into_iter().unzip();
@@ -160,7 +166,18 @@ pub(super) fn statement(dialect: &dyn Dialect, sql: &str) -> Result<Statement, P
     })
 }
 
-/// Reads what follows the table of a `DELETE`.
+/// Reads what follows the table of an `UPDATE`.
+fn updated_data_ids(parser: &mut Parser<'_>) -> Option<String> {
+    parser.expect_keyword(Keyword::SET).ok()?;
+    parser.parse_comma_separated(assignment).ok()?;
+    let (_, data_ids) = filter(parser)
+        .terms
+        .into_iter()
+        .find(|(column, _)| column == "data_id")?;
+    Some(data_ids.join(", "))
+}
+
+/// Reads the conditions at the end of a statement.
 fn filter(parser: &mut Parser<'_>) -> Filter {
     let (mut filter, mut conditions) = (Filter::default(), Vec::new());
     if parser.parse_keyword(Keyword::WHERE) {

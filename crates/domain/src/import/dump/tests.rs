@@ -1,5 +1,7 @@
 //! Dumps as the tools of the databases write them, and as people do.
 
+use md5::{Digest, Md5};
+
 use super::*;
 
 const INSERT: &str = "INSERT INTO config_info (data_id, group_id, content) VALUES";
@@ -377,4 +379,43 @@ fn endless_nesting_and_chains_are_refused() {
         let found = shown(format!("{INSERT} ('a', 'g', {value}), ('b', 'g', '2');"));
         assert!(found[0].starts_with("line 1") && found[1] == "b=2", "{found:?}");
     }
+}
+
+#[test]
+fn public_wins_over_its_copy_only_in_a_dump_of_nacos_3() {
+    let insert = "INSERT INTO config_info (data_id, group_id, tenant_id, src_user, content) VALUES";
+    let (old, new) = (
+        "('a', 'g', '', 'WHO', 'old')",
+        "('a', 'g', 'public', 'ann', 'new')",
+    );
+    let table = "CREATE TABLE ai_resource (id int);";
+    for rows in [[old, new], [new, old]] {
+        let of_nacos_2 = format!("{insert} {}, ('b', 'g', '', 'WHO', 'left');", rows.join(","));
+        assert_eq!(shown(&of_nacos_2).len(), 3);
+        assert_eq!(read(of_nacos_2.as_bytes()).0.copy_warnings(), []);
+        for dump in [
+            of_nacos_2.replace("WHO", "nacos_namespace_migrate"),
+            of_nacos_2 + table,
+        ] {
+            assert_eq!(shown(&dump), ["a=new", "b=left"]);
+            let (survey, _) = read(dump.as_bytes());
+            assert_eq!(
+                survey.copy_warnings(),
+                [CopyWarning::WithoutTwin("g b".into()), CopyWarning::Stale(1)]
+            );
+            assert_eq!((survey.n_configurations, survey.warnings), (2, vec![]));
+        }
+    }
+    let seed = format!("{table} {insert} {old}, {new}; DELETE FROM config_info WHERE tenant_id = 'public';");
+    assert_eq!(shown(&seed), ["a=old"]);
+    assert_eq!(read(seed.as_bytes()).0.copy_warnings(), []);
+}
+
+#[test]
+fn an_update_is_reported_with_its_configuration() {
+    let update = "UPDATE `config_info` SET `content` = REPLACE(`content`, 'a', 'b'), md5 = '' WHERE id = 1 AND `data_id` = 'shop.yml'";
+    assert_eq!(
+        shown(update),
+        [format!("line 1, shop.yml: {}", Cause::ComputedRows)]
+    );
 }

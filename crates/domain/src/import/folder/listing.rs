@@ -35,10 +35,12 @@ impl Layout {
 
     pub(super) fn pattern(self) -> &'static str {
         match self {
-            Layout::Namespaces => "NAMESPACE/GROUP/DATA_ID, such as public/DEFAULT_GROUP/shop.yaml",
+            Layout::Namespaces => {
+                "NAMESPACE/GROUP/DATA_ID, such as public/DEFAULT_GROUP/shop.yaml; for a flat folder, add -g DEFAULT_GROUP"
+            }
             Layout::Flat => "DATA_ID, such as shop.yaml, because the group is given",
             Layout::Groups => {
-                "GROUP/DATA_ID, such as DEFAULT_GROUP/shop.yaml, because the namespace is given"
+                "GROUP/DATA_ID, such as DEFAULT_GROUP/shop.yaml, because the namespace is given; for a flat folder, add -g DEFAULT_GROUP"
             }
         }
     }
