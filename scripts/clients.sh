@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
-other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
+other=(rust rust-tls go go-2.2 node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
   java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
@@ -56,12 +56,12 @@ client() {
       python=$(venv formats "$clients/python/requirements-formats.txt")/bin/python
       echo "formats=$python $clients/python/formats.py"
       ;;
-    go)
+    go | go-2.2)
       needs go golang-go
       mkdir -p "$target/clients"
       # Modules and compiled packages are in the caches of Go. GOTOOLCHAIN=local uses only the installed Go version.
-      (cd "$clients/go" && GOTOOLCHAIN=local go build -mod=readonly -buildvcs=false -o "$target/clients/go-client" .) >&2
-      echo "go=$target/clients/go-client"
+      (cd "$clients/go" && GOTOOLCHAIN=local go build -mod=readonly -modfile="$1.mod" -buildvcs=false -o "$target/clients/$1-client" .) >&2
+      echo "$1=$target/clients/$1-client"
       ;;
     node)
       needs npm nodejs npm
@@ -98,7 +98,7 @@ client() {
     go-tls) client go | sed 's/=/-tls=/' ;;
     node-tls) client node | sed 's/=/-tls=/; s/main.js$/tls.js/' ;;
     java-[123]-tls) maven "${1%-tls}" driver.Tls | sed 's/=/-tls=/' ;;
-    rust-login | go-login) client "${1%-login}" | sed 's/=/-login=/; s/$/ --login/' ;;
+    rust-login | go-login | go-2.2-login) client "${1%-login}" | sed 's/=/-login=/; s/$/ --login/' ;;
     python-*-login) client "${1%-login}" | sed 's/=/-login=/; s/_client.py$/_login.py/' ;;
     node-login) client node | sed 's/=/-login=/; s/main.js$/login.js/' ;;
     java-[123]-login) maven "${1%-login}" driver.Login | sed 's/=/-login=/' ;;

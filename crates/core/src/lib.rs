@@ -14,6 +14,7 @@ pub mod member_ranking;
 pub mod metrics;
 pub mod model;
 pub mod registry;
+pub mod sdk;
 pub mod steady_clock;
 pub mod sync;
 

@@ -147,7 +147,7 @@ impl Node {
             door: Admission::new(&context, &switches, &overload, &memory),
             overload,
             clients: Clients::new(&context, &connections, &records, &deregistrations),
-            refused_clients: RefusedClients::new(&context, &connections),
+            refused_clients: RefusedClients::new(&context, &connections, &moves),
             writes: Writes::new(&context, &switches, &records, &memory, &deregistrations),
             watches,
             configuration_watches: Watches::new(&context, &connections),

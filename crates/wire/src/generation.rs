@@ -1,6 +1,7 @@
 //! Which form of lists a client reads.
 
 use rollcall_core::registry::needs_distinct_addresses;
+use rollcall_core::sdk::Sdk;
 
 /// The form of lists that a client reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -17,17 +18,7 @@ pub enum Generation {
 impl Generation {
     /// The form for a gRPC client by its version text, such as `Nacos-Java-Client:v3.0.3`.
     pub fn of_client(version: &str) -> Self {
-        let number = version
-            .rsplit(':')
-            .next()
-            .unwrap_or_default()
-            .trim_start_matches(['v', 'V']);
-        let major = number
-            .split('.')
-            .next()
-            .and_then(|major| major.parse::<u32>().ok());
-        // Only the Java client of 3.x reads the new names. Clients in Python and other languages read the old ones.
-        if version.starts_with("Nacos-Java-Client") && major.is_some_and(|major| major >= 3) {
+        if Sdk::of(version).reads_v3_names {
             Generation::Three
         } else {
             Self::of_http_client(version)

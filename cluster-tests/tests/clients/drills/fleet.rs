@@ -12,8 +12,10 @@ use super::site::{Account, Site};
 use super::{NAMESPACE, until};
 use crate::{Program, command_of};
 
-const SDKS: [&str; 6] = ["java-1", "java-2.2", "java-2", "go", PYTHON, "node"];
-pub(super) const GRPC_SDKS: [&str; 4] = ["java-2.2", "java-2", "go", PYTHON];
+const SDKS: [&str; 7] = ["java-1", "java-2.2", "java-2", OLD_GO, "go", PYTHON, "node"];
+pub(super) const GRPC_SDKS: [&str; 5] = ["java-2.2", "java-2", OLD_GO, "go", PYTHON];
+/// It has no TLS for gRPC.
+const OLD_GO: &str = "go-2.2";
 const PYTHON: &str = "python-grpc";
 /// The address that the programs register.
 const REGISTERED: &str = "10.9.0.1:8080";
@@ -28,6 +30,8 @@ struct SdkProcess {
     program: Program,
     /// Names of the form `SDK-ACCOUNT`.
     applications: Vec<String>,
+    /// True after the first check, so a procedure may have replaced its connections.
+    has_worked: bool,
 }
 
 impl Fleet {
@@ -49,7 +53,8 @@ impl Fleet {
             format!("TLS_CERTIFICATE={}", own.certificate),
             format!("TLS_KEY={}", own.key),
         ];
-        Self::of(&SDKS, servers, &variables)
+        let sdks = Vec::from_iter(SDKS.into_iter().filter(|sdk| *sdk != OLD_GO));
+        Self::of(&sdks, servers, &variables)
     }
 
     /// Processes of some SDKs, with environment variables as `NAME=VALUE`.
@@ -66,6 +71,7 @@ impl Fleet {
                 sdk,
                 program,
                 applications: Vec::new(),
+                has_worked: false,
             });
         }
         Ok(Fleet { processes })
@@ -136,6 +142,9 @@ impl Fleet {
             })
             .await;
         }
+        self.processes
+            .iter_mut()
+            .for_each(|process| process.has_worked = true);
     }
 
     fn applications(&self) -> impl Iterator<Item = &String> {
@@ -192,6 +201,9 @@ impl SdkProcess {
             // PR-7: no server can revive these listeners.
             if self.sdk == PYTHON && self.program.must(&format!("cancelled {name}")).await? == "done True" {
                 println!("the SDK has cancelled the listeners of {name}");
+            } else if self.sdk == OLD_GO && self.has_worked {
+                // PR-15: on a new connection, no server learns of these listeners for five minutes.
+                println!("the SDK has not yet repeated the listeners of {name}");
             } else {
                 faults.push(format!("{name} lacks the content"));
             }

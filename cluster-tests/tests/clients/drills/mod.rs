@@ -1,4 +1,4 @@
-//! Drills follow a procedure of the manual while applications with six official SDKs stay connected. Afterwards each
+//! Drills follow a procedure of the manual while applications with seven official SDKs stay connected. Afterwards each
 //! application must be listed, and get a new instance and a new content.
 
 mod accounts;

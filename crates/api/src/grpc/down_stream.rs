@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body::Frame;
 use rollcall_core::ServiceKey;
+use rollcall_core::sdk::{MESSAGE_OF_ALL, Sdk};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::bytes_in_flight::{Held, Hold};
 use rollcall_net::listen::unread_bytes::Unsent;
@@ -27,12 +28,6 @@ use crate::grpc::message;
 
 /// Time after which a waiting message is tried again.
 const SEND_RETRY_INTERVAL: Duration = Duration::from_millis(20);
-
-/// Largest message that official clients in Java and Go read, unless they are configured otherwise.
-const MESSAGE_OF_JAVA_AND_GO: usize = 10 << 20;
-/// The same for clients in other languages. A longer message would end their streams, and with them their
-/// registrations.
-const MESSAGE_OF_OTHERS: usize = 4 << 20;
 
 /// The messages to one client.
 pub(crate) struct Down {
@@ -77,15 +72,12 @@ impl Down {
 
     /// True when the client cannot read a message of this size.
     fn is_too_long(&self, n_bytes: usize) -> bool {
-        if n_bytes <= MESSAGE_OF_OTHERS {
+        if n_bytes <= MESSAGE_OF_ALL {
             return false;
         }
         let version = self.transport.established();
         let version = version.and_then(|connection| self.exec.node().clients.version(connection.id));
-        let reads_more = version.is_some_and(|version| {
-            version.starts_with("Nacos-Java-Client") || version.starts_with("Nacos-Go-Client")
-        });
-        !reads_more || n_bytes > MESSAGE_OF_JAVA_AND_GO
+        n_bytes > Sdk::of(&version.unwrap_or_default()).max_message
     }
 
     /// Notes that the client does not get a push, so that a later list is pushed.

@@ -44,6 +44,9 @@ use crate::grpc::request_metrics::GrpcCalls;
 use crate::request_source;
 use crate::status_codes::{GrpcFailure, left_out, text_in_v3};
 
+/// The error code of a request that is itself at fault, so that repeating it is of no use.
+const INVALID_REQUEST: i32 = 400;
+
 /// Serves unary requests.
 #[derive(Clone)]
 pub struct Unary {
@@ -89,6 +92,14 @@ impl Unary {
             Err(mut failure) => {
                 if let Some(denial) = failure.denial {
                     Box::pin(self.note_denial(transport, &observed.record, denial)).await;
+                } else if request_type == RequestType::ConfigurationListen
+                    && error_code != INVALID_REQUEST
+                    && let Some(connection) = transport.established()
+                {
+                    self.exec
+                        .node()
+                        .refused_clients
+                        .note_failed_listening(connection.id, self.exec.now());
                 }
                 let is_three = transport
                     .established()

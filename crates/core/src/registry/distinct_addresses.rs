@@ -5,11 +5,11 @@ use std::sync::Arc;
 use crate::model::instance::Instance;
 use crate::registry::selection::Selection;
 use crate::registry::view::ServiceView;
+use crate::sdk::Sdk;
 
-/// Whether the client with this name and version needs such lists. The C# SDK throws at a repeated address, and then stops
-/// reading its stream.
+/// Whether the client with this name and version needs such lists.
 pub fn needs_distinct_addresses(client_version: &str) -> bool {
-    client_version.starts_with("Nacos-CSharp-Client")
+    Sdk::of(client_version).needs_distinct_addresses
 }
 
 impl ServiceView {

@@ -9,6 +9,7 @@ use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use rollcall_core::model::audience::Channel;
 use rollcall_core::registry::ClientId;
+use rollcall_core::sdk::Sdk;
 use rollcall_core::sync::Mutex;
 use rollcall_core::{ClusterFilter, ConfigurationKey, Limit, Limits, Millis, ServiceKey};
 use smol_str::SmolStr;
@@ -197,6 +198,11 @@ impl Connection {
     pub(crate) fn is_moving(&self, now: Millis) -> bool {
         self.asked_to_move()
             .is_some_and(|asked| now.since(asked) <= MOVE_WINDOW)
+    }
+
+    /// True when the client may be moved only to even out the load. Some would miss changed configurations for minutes.
+    pub(crate) fn moves_unharmed(&self) -> bool {
+        self.info.is_sdk && (self.info.is_naming || !Sdk::of(&self.info.client_version).listens_late)
     }
 
     /// Notes that the client has registered a row of its former connection. Only the first time counts.

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use rollcall_core::events::Cause;
 use rollcall_core::model::audience::Channel;
 use rollcall_core::registry::{ClientId, Kind};
+use rollcall_core::sdk::Sdk;
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
@@ -30,10 +31,6 @@ use crate::error::NodeError;
 use crate::operators::services_and_namespaces::Records;
 use crate::request::{ConnectionId, ConnectionInfo};
 use crate::turn::Turn;
-
-/// Starts of the version texts of clients that register again late. After a new connection, these clients wait for a
-/// timer of half a minute.
-const SLOW_TO_RETURN: &[&str] = &["Nacos-Python-Client"];
 
 /// The clients of this node and the instances that they register.
 pub struct Clients {
@@ -65,11 +62,10 @@ impl Clients {
     pub(crate) fn open(&self, info: ConnectionInfo, turn: &mut Turn<'_>) -> Result<ConnectionId, NodeError> {
         self.connections.take_place(&info)?;
         let number = self.context.registry.clock().tick(turn.now);
-        let version = &info.client_version;
         let client = ClientId {
             origin: self.context.engine.me(),
             number,
-            returns_slowly: SLOW_TO_RETURN.iter().any(|name| version.starts_with(name)),
+            returns_slowly: Sdk::of(&info.client_version).registers_late,
         };
         self.context.registry.open_client(client);
         turn.wake();

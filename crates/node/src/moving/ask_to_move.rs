@@ -247,6 +247,14 @@ impl MoveRequests {
         self.serving_members(now.mono - self.context.config.probe_interval)
     }
 
+    /// A member that takes a new connection now, preferably this one.
+    pub(crate) fn nearest_destination(&self, now: Now) -> Option<SmolStr> {
+        match self.context.engine.is_ready() && !drained_members::refuses_clients(&self.context) {
+            true => Some(self.context.config.self_address.clone()),
+            false => self.recent_members(now).into_iter().next(),
+        }
+    }
+
     /// Asks all clients to move, because other members no longer see the instances that clients register here.
     pub(crate) fn send_all_away(&self, turn: &mut Turn<'_>) {
         self.shed(self.connections.len(), self.recent_members(turn.now), turn);

@@ -217,7 +217,7 @@ impl EvenOut {
         let now = turn.now.mono;
         let rests = |c: &Connection| now.since(c.last_come_or_asked()) < self.context.config.balance_rest;
         let all = self.connections.all().into_iter();
-        for connection in { all }.filter(|c| c.info.is_sdk && !rests(c)).take(n) {
+        for connection in { all }.filter(|c| c.moves_unharmed() && !rests(c)).take(n) {
             let Some((to, load)) = loads.others.iter_mut().min_by_key(|(_, load)| **load) else {
                 return;
             };

@@ -20,6 +20,7 @@ use crate::clients::connections::Connections;
 use crate::component::Component;
 use crate::config::Login;
 use crate::context::NodeContext;
+use crate::moving::ask_to_move::MoveRequests;
 use crate::request::ConnectionId;
 use crate::rights::{Denial, Identity};
 use crate::turn::Turn;
@@ -52,13 +53,17 @@ struct Sweep {
 }
 
 impl RefusedClients {
-    pub(crate) fn new(context: &Arc<NodeContext>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(
+        context: &Arc<NodeContext>,
+        connections: &Arc<Connections>,
+        moves: &Arc<MoveRequests>,
+    ) -> Self {
         RefusedClients {
             context: context.clone(),
             connections: connections.clone(),
             revoked: Mutex::default(),
             others: Mutex::default(),
-            redo: RedoRequests::new(connections),
+            redo: RedoRequests::new(connections, moves),
             sweep: Mutex::default(),
             untracked: Count::default(),
         }
@@ -69,9 +74,7 @@ impl RefusedClients {
         let Some(connection) = self.connections.get(id).filter(|_| self.needs_login()) else {
             return;
         };
-        if matches!(verb, Verb::Write | Verb::Subscribe) {
-            self.redo.schedule(&connection, now.mono);
-        }
+        self.redo.schedule(&connection, verb, now.mono);
         let client = RefusedClient {
             denial,
             account: self.account_of(identity),
@@ -80,6 +83,13 @@ impl RefusedClients {
             sdk: limits::clipped(&connection.info.client_version).into(),
         };
         self.note(client, now);
+    }
+
+    /// Notes a request to listen that was refused for the state of the node, such as overload.
+    pub fn note_failed_listening(&self, id: ConnectionId, now: Now) {
+        if let Some(connection) = self.connections.get(id) {
+            self.redo.schedule(&connection, Verb::Subscribe, now.mono);
+        }
     }
 
     /// Notes a refused HTTP request. `sdk` is `None` for other callers, such as scanners, which count only with a revoked token.
@@ -155,16 +165,15 @@ impl RefusedClients {
 
 impl Component for RefusedClients {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        if !self.needs_login() {
-            return None;
-        }
         let now = turn.now;
         let mut sweep = self.sweep.lock();
         if now.mono >= sweep.next {
             sweep.next = now.mono + SWEEP_INTERVAL;
             self.revoked.lock().expire(now.mono);
             self.others.lock().expire(now.mono);
-            self.note_revoked_subscribers(&mut sweep, now);
+            if self.needs_login() {
+                self.note_revoked_subscribers(&mut sweep, now);
+            }
             self.redo.send_due(now.mono, turn);
         }
         None

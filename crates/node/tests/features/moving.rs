@@ -729,3 +729,28 @@ mod slow {
         assert_eq!(listed, 3);
     }
 }
+
+/// PR-15
+#[test]
+fn listeners_that_would_miss_changes_are_not_moved_to_even_out() {
+    let mut fleet = Fleet::new(2, |config| config.balance_rest = Millis(0));
+    let info = ConnectionInfo {
+        client_version: "Nacos-Go-Client:v2.2.4".into(),
+        is_naming: false,
+        is_sdk: true,
+        ..ConnectionInfo::default()
+    };
+    // It is the oldest connection, and so the first in line.
+    let (node, now) = (fleet.node(0), clock(fleet.now));
+    node.run(now, &mut Actions::default(), |turn| {
+        node.open_connection(info, turn)
+    })
+    .unwrap();
+    fleet.add_clients(0, 100);
+    fleet.run_until(10 * MINUTE, |fleet| !fleet.asked.is_empty());
+    assert_eq!(fleet.clients[0].asked.len(), 1);
+    assert_eq!(
+        fleet.metric(0, "rollcall_balance_moved"),
+        fleet.asked.len() as u64
+    );
+}

@@ -51,12 +51,20 @@ impl Guarded {
     }
 
     fn connect(&mut self, sdk: &str) -> ConnectionId {
+        self.connect_for(sdk, true)
+    }
+
+    fn connect_for(&mut self, sdk: &str, is_naming: bool) -> ConnectionId {
         let info = ConnectionInfo {
             client_version: sdk.into(),
+            is_naming,
             is_sdk: true,
             ..ConnectionInfo::default()
         };
-        let id = self.alone.open(info).unwrap();
+        let id = self
+            .alone
+            .call(|node, turn| node.open_connection(info, turn))
+            .unwrap();
         self.connections.push(id);
         id
     }
@@ -103,7 +111,7 @@ fn asked(actions: Vec<Action>) -> Vec<ConnectionId> {
 }
 
 #[test]
-fn only_go_is_asked_to_repeat_what_it_would_not_and_only_once() {
+fn go_is_asked_to_repeat_what_it_would_not_and_only_once() {
     let mut node = Guarded::new();
     let [provider, subscriber, reader, java] = [GO, GO, GO, JAVA].map(|sdk| node.connect(sdk));
     node.refuse(provider, Verb::Write);
@@ -187,4 +195,34 @@ fn an_idle_subscriber_with_a_revoked_token_is_locked_out_until_it_shows_a_new_on
     node.alone.node.identify(subscriber, &token("app", 1));
     node.wait(66);
     assert!(node.locked_out().is_empty());
+}
+
+#[test]
+fn go_before_2_2_7_is_asked_to_move_to_its_own_node() {
+    let mut node = Guarded::new();
+    let old = node.connect("Nacos-Go-Client:v2.2.4");
+    node.refuse(old, Verb::Write);
+    let ((), actions) = node.alone.act(|node, turn| node.refused_clients.redo_now(turn));
+    let is_move = |action: &Action| matches!(action, Action::Reset { to: Some(to), .. } if to == ME);
+    assert!(actions.iter().any(is_move), "{actions:?}");
+    assert_eq!(node.alone.metric("rollcall_resets_sent"), 1);
+}
+
+#[test]
+fn c_sharp_is_asked_to_reconnect_only_after_refused_listening() {
+    const C_SHARP: &str = "Nacos-CSharp-Client:v1.3.10";
+    let mut node = Guarded::new();
+    let subscriber = node.connect(C_SHARP);
+    let [denied, shed, publisher, go] =
+        [C_SHARP, C_SHARP, C_SHARP, GO].map(|sdk| node.connect_for(sdk, false));
+    for id in [subscriber, denied, go] {
+        node.refuse(id, Verb::Subscribe);
+    }
+    node.refuse(publisher, Verb::Write);
+    node.alone
+        .node
+        .refused_clients
+        .note_failed_listening(shed, clock(node.alone.now));
+    assert_eq!(node.wait(31), [denied, shed]);
+    assert!(node.wait(90).is_empty());
 }

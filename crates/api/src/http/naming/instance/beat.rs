@@ -7,6 +7,7 @@ use http::StatusCode;
 use rollcall_app::naming::registrations;
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::{RowOp, VersionedKind};
+use rollcall_core::sdk::Sdk;
 use rollcall_core::{Instance, limits};
 use rollcall_node::Verb;
 use rollcall_node::error::NodeError;
@@ -66,10 +67,6 @@ pub(crate) const REGISTER_OR_BEAT: VerbRule = VerbRule::Depends {
 
 /// Name of the parameter that makes a registration of v3 a beat.
 pub(crate) const HEART_BEAT: &str = "heartBeat";
-
-/// Clients that repeat a refused heartbeat at their next server, and only log it if all refuse. The client for Node.js and
-/// `rollcall-client` use the name of the one for Java. The one for Python raises the error, as a script may.
-const FAILING_OVER: [&str; 2] = ["Nacos-Java-Client", "Nacos-Go-Client"];
 
 /// True for a full beat of a row that this node does not know. False when the beat cannot be read.
 fn would_register(app: &HttpApp, params: &Params) -> bool {
@@ -141,7 +138,7 @@ async fn count(app: &HttpApp, params: &Params, beat: HttpWrite) -> Result<WriteD
     let done = registrations::write(app.application(), params.sender(), beat).await?;
     let fails_over = params
         .caller()
-        .is_some_and(|caller| FAILING_OVER.iter().any(|name| caller.agent.starts_with(name)));
+        .is_some_and(|caller| Sdk::of(&caller.agent).fails_over_heartbeats);
     if fails_over && matches!(done, WriteDone::BeatKnown { .. }) {
         app.exec().node().writes.acknowledge_heartbeat(app.exec().now())?;
     }
