@@ -140,6 +140,15 @@ async fn a_drained_node_has_no_clients_until_it_is_the_last_one() -> Result<()> 
     cluster.eventually_listed(&service, &["10.0.0.1:80"]).await;
     assert!(first.client().await.is_err());
     assert_eq!(first.http().metric("rollcall_drained").await?, 1.0);
+    // PR-12
+    for (node, query, status) in [
+        (first, "", 200),
+        (first, "?failIfDrained=true", 503),
+        (second, "?failIfDrained=true", 200),
+    ] {
+        let check = format!("GET /nacos/v2/console/health/readiness{query}");
+        node.http().call(&check).await?.with_status(status)?;
+    }
     api.refused(Method::PUT, "node/drain", None, 409, "conflict")
         .await?;
     let wish = json!({"keep": 1, "to": first.address()});

@@ -23,7 +23,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Moves the gRPC clients of a member to the others, and keeps new ones away
 #[derive(Args)]
-#[command(after_help = "The drain outlasts restarts. The node stays a member, and serves HTTP.")]
+#[command(
+    after_help = "Take the node out of a load balancer first, unless that checks readiness with failIfDrained=true. The drain outlasts restarts. The node stays a member, and serves HTTP."
+)]
 pub(crate) struct Drain {
     /// its address, as `members` shows it [default: the asked node]
     member: Option<String>,
@@ -130,7 +132,7 @@ pub(crate) async fn drain(call: &Invocation, arguments: Drain) -> Result<Outcome
         if began.elapsed() > patience {
             let left = counted(n_left, "connection");
             let why = format!(
-                "{member} is drained, but still has {left}. See `rollcall clients --member {member}`"
+                "{member} is drained, but still has {left}; Python clients never move. See `rollcall clients --member {member}`"
             );
             return Err(CommandError::Failed(why));
         }

@@ -18,7 +18,7 @@ handlers! {
     CONSOLE_STATE: now console_state -> Json, "Returns version, port and functions of this server";
     UP: now up -> Text, "Succeeds while the process runs";
     LIVENESS: now liveness -> Done, "Succeeds while the process runs";
-    READINESS: now readiness -> Done, "Succeeds while this node serves";
+    READINESS: now readiness -> Done, "Succeeds while this node serves", optional "failIfDrained";
 }
 
 /// GET liveness: always succeeds.
@@ -29,17 +29,22 @@ fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// GET readiness: succeeds while the node serves. The body of a failure is that of Nacos, so a header has the reasons.
 ///
 /// # Errors
-/// 500 in v1, and 503 in v2 and v3, while the node does not serve.
+/// 500 in v1, and 503 in v2 and v3, while the node does not serve. With `failIfDrained`, also while it refuses new clients for
+/// a drain.
 fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let reasons = app.exec().node().unready_reasons();
-    if reasons.is_empty() {
+    let is_drained = params.flag(&["failIfDrained"], false)? && app.exec().node().door.is_drained();
+    if reasons.is_empty() && !is_drained {
         return Ok(alive(params.api()));
     }
     let status = match params.api() {
         Api::V1 => StatusCode::INTERNAL_SERVER_ERROR,
         Api::V2 | Api::V3 => StatusCode::SERVICE_UNAVAILABLE,
     };
-    let reasons = HeaderValue::try_from(UnreadyReason::join(&reasons)).ok();
+    let reasons = match reasons.is_empty() {
+        true => Some(HeaderValue::from_static("drained")),
+        false => HeaderValue::try_from(UnreadyReason::join(&reasons)).ok(),
+    };
     Err(HttpFailure {
         header: reasons.map(|reasons| Box::new((UNREADY_HEADER, reasons))),
         ..HttpFailure::new(HttpForm::Message, status, "naming not in readiness")
