@@ -149,6 +149,7 @@ CASES = [
     flag("RollcallApplicationsRefused", 10, "rollcall_auth_refused_clients", 1),
     flag("RollcallProxyFailing", 2, "rollcall_proxy_failing", 1),
     flag("RollcallPeerPortOpen", 30, "rollcall_peer_port_without_secret", 1),
+    flag("RollcallPeerPortOpen", 30, "rollcall_cluster_secret_well_known", 1),
     flag("RollcallOldSettingsKept", 1, "rollcall_old_settings_kept", 1),
     Case("RollcallAuditLogFailing", 1, {"rollcall_audit_diverted_total": "0 1x60"}, {"rollcall_audit_diverted_total": "7x60"}),
 ]

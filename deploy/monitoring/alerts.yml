@@ -454,12 +454,12 @@ groups:
             ones. See "Keys" in docs/reference/secrets.md.
 
       - alert: RollcallPeerPortOpen
-        expr: rollcall_peer_port_without_secret == 1
+        expr: rollcall_peer_port_without_secret == 1 or rollcall_cluster_secret_well_known == 1
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} accepts members without a cluster secret."
-          action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/operate/security.md.
+          summary: "{{ $labels.instance }} accepts members without a cluster secret, or with a well-known one."
+          action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/operate/security.md, and "Change the cluster secret" in docs/operate/tls.md.
 
       - alert: RollcallOldSettingsKept
         expr: rollcall_old_settings_kept == 1

@@ -23,7 +23,7 @@ use rollcall_net::listen::{self, Port, sockets_per_address};
 use rollcall_net::resolver::{self, Resolver};
 use rollcall_net::sockets::{Listener, raise_file_limit};
 use rollcall_net::tls::Tls;
-use rollcall_node::Node;
+use rollcall_node::{Node, Value};
 use rollcall_os::signals::Signals;
 use rollcall_os::sockets::n_open_files;
 use rollcall_outbound::webhook_client::WebhookClient;
@@ -109,6 +109,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
     start_services(&app, &process.stop);
     resolver::add_metrics(exec.sources());
+    add_metric_of_secrets(&config, &exec);
     log.lost_lines.add_metrics(exec.sources());
     let counts = DiscoveryCounts::start(exec.sources());
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
@@ -152,6 +153,19 @@ fn log_remarks_on_settings(config: &Config) {
     for warning in config.warnings.iter().chain(&config.only_copy_warning()) {
         warn!("{warning}");
     }
+}
+
+fn add_metric_of_secrets(config: &Config, exec: &Executor) {
+    let well_known = config.well_known_secrets();
+    exec.sources().add(move |_, out| {
+        let sample = |key: &str| (key.into(), Value::Gauge(well_known.contains(&key).into()));
+        out.labelled(
+            "rollcall_cluster_secret_well_known",
+            "1 while the peer port accepts a secret that a manual or a scaffold has published",
+            "setting",
+            ["cluster_secret", "second_cluster_secret"].map(sample),
+        );
+    });
 }
 
 /// Waits for the first lookup of each member's name. A slow name server would otherwise use up `gate_limit`, after which the

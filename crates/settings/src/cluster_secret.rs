@@ -223,4 +223,26 @@ mod tests {
         let text = error(&[("members", MEMBERS), ("cluster_secret_file", "/nowhere/secret")]);
         assert!(text.contains("cannot read the file /nowhere/secret"), "{text}");
     }
+
+    #[test]
+    fn a_published_secret_is_used_with_a_warning() {
+        for secret in [
+            "ThisIsMyCustomSecretKey012345678",
+            "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkwMTIzNDU2Nzg=",
+            "your_identity_value",
+            "eW91cl9pZGVudGl0eV92YWx1ZQ==",
+        ] {
+            let config = load(&exposed(secret)).unwrap();
+            assert_eq!(config.cluster_secret, secret);
+            assert!(
+                config
+                    .warnings
+                    .concat()
+                    .starts_with("cluster_secret is a well-known")
+            );
+            let rotating = load(&[&exposed(SECRET)[..], &[("second_cluster_secret", secret)]].concat());
+            assert_eq!(rotating.unwrap().well_known_secrets(), ["second_cluster_secret"]);
+            assert!(load(&[("cluster_secret", secret)]).unwrap().warnings.is_empty());
+        }
+    }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use jiff::tz::TimeZone;
 use rollcall_domain::import::protocol::only_copy_warning;
+use rollcall_domain::users::sample_secrets::is_well_known;
 use rollcall_node::config::NodeConfig;
 use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::ip_network::Network;
@@ -173,6 +174,18 @@ impl Config {
             .as_ref()
             .filter(|_| self.configurations.replaces_database)?;
         Some(only_copy_warning(&dir.to_string_lossy()))
+    }
+
+    /// The settings whose secret admits members although anybody can know it. Such a secret stays in use, because a rolling
+    /// upgrade would otherwise split the cluster.
+    pub fn well_known_secrets(&self) -> Vec<&'static str> {
+        let is_open = |secret: &str| self.is_cluster() && is_well_known(secret);
+        let first = is_open(&self.cluster_secret).then_some("cluster_secret");
+        let second = self.second_cluster_secret.as_deref().is_some_and(is_open);
+        first
+            .into_iter()
+            .chain(second.then_some("second_cluster_secret"))
+            .collect()
     }
 
     /// The socket address of `port`.

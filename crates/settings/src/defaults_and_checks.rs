@@ -63,7 +63,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
     let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
     let tls = TlsSettings::read(&draft)?;
-    Ok(Config {
+    Ok(warning_of_secrets(Config {
         bind,
         port,
         awaits_port: (port == 0).then(|| Box::new(draft.clone())),
@@ -110,7 +110,17 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         notes: Vec::new(),
         warnings: warnings(&draft, &tls),
         tls,
-    })
+    }))
+}
+
+fn warning_of_secrets(mut config: Config) -> Config {
+    for key in config.well_known_secrets() {
+        config.warnings.push(format!(
+            "{key} is a well-known sample, so whoever reaches the peer port can read and change all data. See \
+             docs/operate/tls.md#change-the-cluster-secret"
+        ));
+    }
+    config
 }
 
 fn warnings(draft: &Draft, tls: &TlsSettings) -> Vec<String> {

@@ -103,5 +103,14 @@ pub struct UserSettings {
     pub oidc: Option<OidcSettings>,
 }
 
+impl UserSettings {
+    /// True when the key that signs tokens is in the store, and not in the settings.
+    pub fn signs_with_generated_key(&self) -> bool {
+        self.token_keys
+            .first()
+            .is_none_or(|key| *key == TokenKey::GENERATED)
+    }
+}
+
 /// Longest time for a forwarded write, including the time to connect.
 pub const FORWARD_TIMEOUT: Duration = Duration::from_millis(500);

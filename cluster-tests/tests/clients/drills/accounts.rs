@@ -7,7 +7,9 @@ use super::fleet::{Fleet, drops_out};
 use super::site::{Site, shell};
 use super::{NAMESPACE, OPERATOR_DELAY, TOKEN_KEYS};
 
-/// PR-3
+const NEW_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+
+/// PR-3, PR-11
 #[tokio::test]
 #[ignore = "run by scripts/test.sh interop"]
 async fn applications_return_with_their_permission_and_after_an_unlock() -> Result<()> {
@@ -22,6 +24,7 @@ async fn applications_return_with_their_permission_and_after_an_unlock() -> Resu
     sleep(OPERATOR_DELAY).await;
     drops_out(&site, "go-denied").await;
     drops_out(&site, "go-locked").await;
+    drops_out(&site, "go-2.2-locked").await;
 
     site.permit("denied").await?;
     site.run("users unlock locked").await?;
@@ -80,5 +83,29 @@ async fn applications_survive_the_replacement_of_a_password_and_of_a_stolen_key(
     site.run("tokens rotate-key").await?;
     site.restart_in_turn().await;
     fleet.works(&site, "after the second rotation").await;
+    Ok(())
+}
+
+/// PR-10
+#[tokio::test]
+#[ignore = "run by scripts/test.sh interop"]
+async fn applications_survive_the_move_to_token_keys() -> Result<()> {
+    let with_keys = |keys: &str| format!("token_keys = '{}'", keys.replace("new", NEW_KEY));
+    let mut site = Site::start(3, "").await?;
+    let user = site.add_user("orders").await?;
+    let mut fleet = Fleet::start(&site, &[&user]).await?;
+    for keys in ["generated,new", "new,generated"] {
+        site.configure(&with_keys(keys))?;
+        site.restart_in_turn().await;
+        fleet.works(&site, &format!("with {keys}")).await;
+    }
+
+    // New logins stand for the wait of `token_life`.
+    drop(fleet);
+    let mut fleet = Fleet::start(&site, &[&user]).await?;
+    site.configure(&with_keys("new"))?;
+    site.restart_in_turn().await;
+    fleet.works(&site, "with the new key alone").await;
+    site.has_no_problems().await;
     Ok(())
 }

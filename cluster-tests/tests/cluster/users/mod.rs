@@ -16,6 +16,7 @@
 mod commands;
 mod filters;
 mod first_start;
+mod keys;
 mod known_attacks;
 #[cfg(feature = "full")]
 mod lockouts;

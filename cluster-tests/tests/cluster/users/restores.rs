@@ -180,3 +180,65 @@ async fn times_are_saved_only_with_hashes_and_on_request_and_are_checked() -> Re
         .await?
         .refused(400, "'tokensRevokedAt' is illegal")
 }
+
+/// PR-13, PR-14
+#[tokio::test]
+async fn a_merge_tells_of_permissions_roles_and_users_that_were_created_anew() -> Result<()> {
+    let cluster = without_users().start().await;
+    let node = cluster.node(0);
+    let merge_after = async |commands: &[&str]| {
+        for command in commands {
+            operate(node, command).await?;
+        }
+        run(node, "restore --merge saved").await
+    };
+    operate(node, "users add ann --roles team").await?;
+    operate(node, "rights add team dev:*:* rw").await?;
+    run(node, "backup --with-hashes saved").await?;
+    let report = merge_after(&["rights remove team dev:*:* rw"]).await?;
+    ensure!(
+        report.contains("repeat the removals") && !report.contains(": ann"),
+        "{report}"
+    );
+    let report = merge_after(&["roles remove ann team"]).await?;
+    ensure!(
+        report.contains("users: ann\n") && !report.contains("restart"),
+        "{report}"
+    );
+    let report = merge_after(&["users remove ann", "users add ann --roles team"]).await?;
+    ensure!(report.contains("with the password of: ann\n"), "{report}");
+    Ok(())
+}
+
+/// UR-83. As the C# SDK, this client listens once on each connection, and reconnects when it is asked to.
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_c_sharp_listener_hears_again_after_an_unlock() -> Result<()> {
+    let cluster = without_users().start().await;
+    let node = cluster.node(0);
+    let token = node.operator().add_user("app", &[("*:*:*", "r")]).await?;
+    let connect_and_listen = async || {
+        let mut options = ClientOptions::default();
+        options.setup["clientVersion"] = json!("Nacos-CSharp-Client:v1.3.10");
+        options.setup["labels"]["module"] = json!("config");
+        let client = node.client_with(options).await?;
+        let body =
+            json!({"listen": true, "configListenContexts": [{"group": "G", "dataId": "a", "md5": ""}]});
+        let answer = send(&client, &token, "ConfigBatchListenRequest", body).await?;
+        anyhow::Ok((client, answer))
+    };
+    operate(node, "users lock app").await?;
+    let (refused, answer) = connect_and_listen().await?;
+    answer.refused(403)?;
+    operate(node, "users unlock app").await?;
+    let reset = async {
+        while refused.next_push(6 * SOON).await?.kind != "ConnectResetRequest" {}
+        anyhow::Ok(())
+    };
+    tokio::time::timeout(6 * SOON, reset).await??;
+    let (listener, answer) = connect_and_listen().await?;
+    answer.accepted()?;
+    node.operator().eventually_publish("G", "a", "1").await;
+    while listener.next_push(SOON).await?.kind != "ConfigChangeNotifyRequest" {}
+    Ok(())
+}

@@ -50,7 +50,7 @@ export const overviewMessages = defineMessages({
       tokensRevoked: (count: number) =>
         `Revoked tokens lock out ${plural(count, 'application')}. Restart them: most SDKs log in again only after hours`,
       tokenKeyUnknown: (count: number) =>
-        `Tokens of an unknown key lock out ${plural(count, 'application')}. Restart them, or add the former key to token_keys unless it was stolen`,
+        `Tokens of an unknown key lock out ${plural(count, 'application')}. Restart them, or add the former key to token_keys unless it was stolen. For the key of the cluster, use “generated,NEW”, then “NEW,generated”, and after token_life, “NEW”`,
       credentialsRefused: (count: number) =>
         `The credentials of ${plural(count, 'application')} are refused. Repair the account, or restart them with valid ones`,
       permissionsMissing: (count: number) =>
@@ -76,7 +76,7 @@ export const overviewMessages = defineMessages({
       memoryHigh: () => 'uses more than 70 % of memory_limit, and refuses new clients at 75 %',
       memberListsDiffer: () => 'has another member list than a peer, or cannot use the newest one',
       loginsDiffer: () => 'serves everybody, while other nodes ask for a login. Set “auth” alike',
-      peerPortOpen: () => 'accepts members without a cluster secret. Set “cluster_secret_file”',
+      peerPortOpen: () => 'accepts members without a cluster secret, or with a well-known one. Set “cluster_secret_file”',
       pushesOff: () => 'The switch “pushEnabled” is off, so subscribers learn of changes late',
       limitReached: () => 'has just refused calls above a limit',
       limitNear: () => 'has used 80 % or more of a limit. “rollcall status” names it',
@@ -179,7 +179,7 @@ export const overviewMessages = defineMessages({
       tokensRevoked: (count) =>
         `${formatNumber(count)} 个应用因令牌已吊销而被拒绝。请重启这些应用：多数 SDK 要数小时后才会重新登录`,
       tokenKeyUnknown: (count) =>
-        `${formatNumber(count)} 个应用的令牌由未知密钥签发。请重启这些应用；若原密钥未泄露，也可将其加入 token_keys`,
+        `${formatNumber(count)} 个应用的令牌由未知密钥签发。请重启这些应用；若原密钥未泄露，也可将其加入 token_keys。对于集群生成的密钥，依次使用“generated,NEW”、“NEW,generated”，经过 token_life 后再改为“NEW”`,
       credentialsRefused: (count) => `${formatNumber(count)} 个应用的凭据被拒绝。请修复账号，或换用有效凭据后重启`,
       permissionsMissing: (count) => `${formatNumber(count)} 个应用因缺少权限而被拒绝。相关资源见审计日志`,
       tokenExpires: () => '使用中的机器令牌将在 14 天内过期。请更换后将其删除',
@@ -201,7 +201,7 @@ export const overviewMessages = defineMessages({
       memoryHigh: () => '的内存已超过 memory_limit 的 70%，达到 75% 时将拒绝新客户端',
       memberListsDiffer: () => '的成员列表与其他节点不同，或无法使用最新的列表',
       loginsDiffer: () => '未开启鉴权，而其他节点已开启。请统一设置“auth”',
-      peerPortOpen: () => '接受没有集群密钥的成员。请设置“cluster_secret_file”',
+      peerPortOpen: () => '接受没有集群密钥或使用公开示例密钥的成员。请设置“cluster_secret_file”',
       pushesOff: () => '开关“pushEnabled”已关闭，订阅者无法及时获知变更',
       limitReached: () => '刚刚拒绝了超出限制的调用',
       limitNear: () => '的某项限制已使用 80% 以上。“rollcall status”会给出其名称',

@@ -184,7 +184,7 @@ pub enum ProblemKind {
     MemberListsDiffer,
     /// A note: the member serves everybody, while others ask for a login.
     LoginsDiffer,
-    /// A note: the member accepts members without a cluster secret.
+    /// A note: the member accepts members without a cluster secret, or with a well-known one in the setting that `message` names.
     PeerPortOpen,
     /// A note: the switch `pushEnabled` is off.
     PushesOff,

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::users::{Command, Edit, Outcome, Row, Secret, User};
+use rollcall_consensus::parts::users::{Command, Edit, Key, Outcome, Row, Secret, User};
 use rollcall_core::{Limit, Millis};
 use rollcall_domain::users::item::UserItem;
 use rollcall_domain::users::rules::{self, UserError};
@@ -53,7 +53,7 @@ impl Users {
                     limits.check(Limit::Accounts, directory.rows.len() + 2)?;
                 }
             }
-            Command::RotateKey(_) if !self.settings.token_keys.is_empty() => {
+            Command::RotateKey(_) if !self.settings.signs_with_generated_key() => {
                 return Err(UserError::KeysAreSet);
             }
             _ => {}
@@ -83,12 +83,12 @@ impl Users {
         }
     }
 
-    /// Makes the first key for tokens, unless the store or the settings have one.
+    /// Makes the first key for tokens, unless the store has one, or one of the settings signs.
     ///
     /// # Errors
     /// [`UserError::Store`], [`UserError::Random`].
     pub(super) async fn provide_key(&self) -> Result<(), UserError> {
-        if self.directory().tokens.has_key() {
+        if !self.settings.signs_with_generated_key() || self.directory().rows.contains_key(&Key::TokenKeys) {
             return Ok(());
         }
         match self.send(Command::Add(Row::TokenKeys(vec![new_key()?]))).await {

@@ -39,6 +39,25 @@ pub fn machine_hash(token: &str) -> Secret {
     Secret(URL_SAFE_NO_PAD.encode(Sha256::digest(token)))
 }
 
+/// The keys in force. Those in the settings replace the stored ones, which may have been stolen, unless they name them.
+fn token_keys(rows: &Rows, set_keys: &[TokenKey]) -> Vec<TokenKey> {
+    let stored = match rows.get(&Key::TokenKeys) {
+        Some(Row::TokenKeys(keys)) => keys
+            .iter()
+            .filter_map(|key| TokenKey::read(&key.0).ok())
+            .collect(),
+        _ => Vec::new(),
+    };
+    if set_keys.is_empty() {
+        return stored;
+    }
+    let expand = |key: &TokenKey| match *key == TokenKey::GENERATED {
+        true => stored.clone(),
+        false => vec![key.clone()],
+    };
+    set_keys.iter().flat_map(expand).collect()
+}
+
 /// All users, permissions and tokens.
 pub struct Directory {
     /// The rows of the store.
@@ -62,16 +81,9 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Takes the rows. Keys of tokens in the settings replace those in the rows.
+    /// Takes the rows.
     pub(super) fn new(rows: Rows, settings: &UserSettings) -> Self {
-        let set_keys = settings.token_keys.as_slice();
-        let keys = match (set_keys, rows.get(&Key::TokenKeys)) {
-            ([], Some(Row::TokenKeys(keys))) => keys
-                .iter()
-                .filter_map(|key| TokenKey::read(&key.0).ok())
-                .collect(),
-            _ => set_keys.to_vec(),
-        };
+        let keys = token_keys(&rows, &settings.token_keys);
         let admin_group = settings
             .oidc
             .as_ref()

@@ -40,7 +40,7 @@ impl AccountRestore {
         Ok(AccountRestore {
             present,
             keeps_times: keeps_times || (has_accounts && is_rebuilt),
-            has_configured_keys: !app.users().settings.token_keys.is_empty(),
+            has_configured_keys: !app.users().settings.signs_with_generated_key(),
             now: app.executor().now().wall,
         })
     }
@@ -85,10 +85,17 @@ impl AccountRestore {
             Some(present) => user.hash.is_none() || user.hash == present.hash,
             None => self.keeps_times && self.has_configured_keys && item.row_with_saved_times().is_some(),
         };
-        if !keeps_tokens || present.is_none_or(|present| present.is_locked && !user.is_locked) {
+        let gains_access =
+            |present: &User| (present.is_locked && !user.is_locked) || !user.roles.is_subset(&present.roles);
+        if !keeps_tokens || present.is_none_or(gains_access) {
             report.users.insert(user.name.clone());
         }
-        if !keeps_tokens && !user.is_locked {
+        // A login at LDAP or OIDC before the restore has created its user anew, which has ended the earlier tokens.
+        let is_recreated = present.is_some_and(|present| match item.row_with_saved_times() {
+            Some(Row::User(saved)) => present.created > saved.created,
+            _ => self.keeps_times,
+        });
+        if (!keeps_tokens || is_recreated) && !user.is_locked {
             report.logged_out.insert(user.name.clone());
         }
     }

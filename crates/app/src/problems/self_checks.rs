@@ -22,7 +22,7 @@ const MEMORY_WARNING: u64 = 70;
 const NEARLY_FULL: f64 = 0.8_f64.next_down();
 
 /// A gauge is above a value, or a counter has lately risen, and that has lasted for some seconds.
-const CHECKS: [(&str, f64, u64, ProblemKind); 23] = [
+const CHECKS: [(&str, f64, u64, ProblemKind); 24] = [
     ("rollcall_overloaded", 0.0, 0, ProblemKind::Overloaded),
     ("rollcall_impaired", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_copy_failing", 0.0, 0, ProblemKind::DiskFailing),
@@ -50,6 +50,12 @@ const CHECKS: [(&str, f64, u64, ProblemKind); 23] = [
     ),
     (
         "rollcall_peer_port_without_secret",
+        0.0,
+        0,
+        ProblemKind::PeerPortOpen,
+    ),
+    (
+        "rollcall_cluster_secret_well_known",
         0.0,
         0,
         ProblemKind::PeerPortOpen,

@@ -135,7 +135,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
             format!("{node} has another member list than a peer, or cannot use the newest one")
         }
         Kind::LoginsDiffer => format!("{node} serves everybody, while other nodes ask for a login"),
-        Kind::PeerPortOpen => format!("{node} accepts members without a cluster secret"),
+        Kind::PeerPortOpen => open_peer_port(node, message),
         Kind::PushesOff => "pushes are switched off, so subscribers learn of changes late".into(),
         Kind::LimitReached => format!("{node} has just refused calls above the limit {message}"),
         Kind::LimitNear => format!("{node} has used 80 % or more of the limit {message}"),
@@ -159,6 +159,13 @@ fn advice_on_instances(problem: &Problem, subject: &str) -> String {
         Some(Lost) => format!("The last one went without a deregistration. {or_dismiss}"),
         Some(Protected) => format!("Its protection threshold lets clients call the unhealthy ones. {why}"),
         _ => why,
+    }
+}
+
+fn open_peer_port(node: &str, setting: &str) -> String {
+    match setting {
+        "" => format!("{node} accepts members without a cluster secret"),
+        _ => format!("the {setting} of {node} is a well-known sample"),
     }
 }
 
@@ -213,7 +220,7 @@ fn advice(problem: &Problem) -> String {
             "That client may run without it. Check its token with `rollcall rights`, and restart it".into()
         }
         Kind::TokensRevoked => "Restart them: most SDKs log in again only after hours".into(),
-        Kind::TokenKeyUnknown => "Restart them, or add the former key to `token_keys` unless it was stolen".into(),
+        Kind::TokenKeyUnknown => "Restart them, or add the former key to `token_keys` unless it was stolen. For the key of the cluster, use `generated,NEW`, then `NEW,generated`, and after `token_life`, `NEW`".into(),
         Kind::CredentialsRefused => "Repair the account, or restart them with valid credentials. See `rollcall audit --contains refused`".into(),
         Kind::PermissionsMissing => "See `rollcall audit --contains refused`, and `rollcall rights add`".into(),
         Kind::TokenExpires => "Give its users a new one, then remove it. See `rollcall tokens`".into(),
@@ -224,6 +231,7 @@ fn advice(problem: &Problem) -> String {
         Kind::MemoryHigh => "At 75 % it refuses new clients. Give it more memory".into(),
         Kind::MemberListsDiffer => "Give all nodes the same list".into(),
         Kind::LoginsDiffer => "Set `auth` alike on all nodes".into(),
+        Kind::PeerPortOpen if problem.message.is_some() => "Anybody can join. See docs/operate/tls.md#change-the-cluster-secret".into(),
         Kind::PeerPortOpen => "Set `cluster_secret_file` on all nodes".into(),
         Kind::PushesOff => "Run `rollcall switches set pushEnabled true`".into(),
         Kind::LimitReached => "Mend the caller, or raise the limit".into(),

@@ -6,12 +6,13 @@ use rollcall_domain::backup::account_report::AccountReport;
 use rollcall_platform::printable::Printable;
 use smol_str::SmolStr;
 
-/// The lines for the report of a restore.
-pub(super) fn report(accounts: &AccountReport) -> String {
+/// The lines for the report of a restore. `has_access`: the backup has accounts or permissions.
+pub(super) fn report(accounts: &AccountReport, has_access: bool) -> String {
     let mut report = line("brought back users", &accounts.users);
     report += &line("brought back machine tokens", &accounts.machine_tokens);
-    if !report.is_empty() {
+    if has_access {
         report += "repeat the removals, locks, revocations and password changes that came after the backup\n";
+        report += "roles and permissions that were removed since then are back too\n";
     }
     report
         + &line(

@@ -88,7 +88,10 @@ pub(crate) async fn run(
     spare: Option<&Path>,
 ) -> Result<String, RestoreError> {
     let source = Source::open(&arguments.file, spare)?;
-    let accounts = accounts::report(&upload(client, &source, &arguments).await?);
+    let accounts = accounts::report(
+        &upload(client, &source, &arguments).await?,
+        source.check.has_access(),
+    );
     let (n_items, left_out) = (source.check.n_items(), source.check.left_out());
     let secrets = left_out.secrets().map(|secrets| {
         let webhooks = if left_out.lacks_webhooks() { ", and webhooks with `rollcall webhooks add`" } else { "" };

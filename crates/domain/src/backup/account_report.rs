@@ -9,7 +9,7 @@ use smol_str::SmolStr;
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AccountReport {
-    /// The users who are added, are unlocked, or get another password.
+    /// The users who are added, are unlocked, gain a role, or get another password.
     pub users: BTreeSet<SmolStr>,
     /// The machine tokens that are added or replaced.
     pub machine_tokens: BTreeSet<SmolStr>,

@@ -187,6 +187,7 @@ pub struct Check {
     is_whole: bool,
     left_out: LeftOut,
     outside_effects: OutsideEffects,
+    has_access: bool,
 }
 
 impl Check {
@@ -238,6 +239,11 @@ impl Check {
         &self.outside_effects
     }
 
+    /// True when the backup has accounts or permissions.
+    pub fn has_access(&self) -> bool {
+        self.has_access
+    }
+
     /// What the backup lacks, as far as it is read.
     pub fn left_out(&self) -> &LeftOut {
         &self.left_out
@@ -259,6 +265,7 @@ impl Check {
             return Ok(());
         } else {
             let item = Item::from_line(line).map_err(|error| self.wrong(error))?;
+            self.has_access |= matches!(item, Item::Access(_));
             self.left_out.take(&item);
             self.outside_effects.take(&item);
         }

@@ -15,6 +15,8 @@ use sha2::{Sha256, Sha384, Sha512};
 use smol_str::SmolStr;
 use subtle::ConstantTimeEq;
 
+use super::sample_secrets::is_well_known;
+
 /// Longest token, in bytes.
 pub const LONGEST: usize = 1 << 10;
 /// Number of checked tokens that a node remembers.
@@ -23,8 +25,6 @@ const REMEMBERED: usize = 4_096;
 const MIN_KEY_BYTES: usize = 32;
 /// Least number of different ones.
 const MIN_DISTINCT_KEY_BYTES: usize = 11;
-/// Beginnings of keys from manuals and tutorials, before or after the encoding in Base64.
-const PUBLISHED: [&str; 2] = ["SecretKey0123", "ThisIsMyCustomSecretKey"];
 /// Base64 of keys. People type them, and Nacos ignores the bits of the last character that fill no byte.
 const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
@@ -60,6 +60,9 @@ impl fmt::Debug for TokenKey {
 }
 
 impl TokenKey {
+    /// Stands in the settings for the keys that the cluster has generated. It signs and accepts nothing itself.
+    pub const GENERATED: TokenKey = TokenKey(Vec::new());
+
     /// Reads a key in Base64.
     ///
     /// # Errors
@@ -74,8 +77,7 @@ impl TokenKey {
             digits => digits,
         };
         let bytes = KEY_BASE64.decode(digits).unwrap_or_default();
-        let is_published = |start: &&str| text.starts_with(start) || bytes.starts_with(start.as_bytes());
-        if PUBLISHED.iter().any(is_published) {
+        if is_well_known(text) {
             Err(TokenKeyError::Published)
         } else if bytes.len() < MIN_KEY_BYTES {
             Err(TokenKeyError::TooShort)
@@ -147,7 +149,8 @@ pub struct Tokens {
 
 impl Tokens {
     /// Takes the keys.
-    pub fn new(keys: Vec<TokenKey>) -> Self {
+    pub fn new(mut keys: Vec<TokenKey>) -> Self {
+        keys.retain(|key| *key != TokenKey::GENERATED);
         Tokens {
             keys,
             checked: Cache::new(REMEMBERED),

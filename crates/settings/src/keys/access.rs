@@ -27,7 +27,7 @@ topic! {
         "password of the first administrator, `nacos`. Has no effect once the cluster has an administrator";
     admin_password_file: String = optional "none", "path", filled, "file with `admin_password`";
     token_keys: Vec<TokenKey> = secret "made by the cluster", "list of keys", token_keys,
-        "one or two keys for tokens of users, in Base64. The first one signs, and both are accepted";
+        "one or two keys for tokens of users, in Base64. The first one signs, and both are accepted. `generated` stands for those of the cluster";
     token_keys_file: String = optional "none", "path", filled, "file with `token_keys`, one in each line";
     encryption_keys: EncryptionKeys = secret "none", "list of keys", encryption_keys,
         "keys for secrets, each 32 bytes in Base64. The first one encrypts, and all decrypt";
@@ -54,8 +54,12 @@ fn login(text: &str) -> Result<Login, ValueError> {
 
 /// Reads the value of `token_keys`.
 pub(crate) fn token_keys(text: &str) -> Result<Vec<TokenKey>, ValueError> {
+    let read = |key: &String| match key.eq_ignore_ascii_case("generated") {
+        true => Ok(TokenKey::GENERATED),
+        false => Ok(TokenKey::read(key)?),
+    };
     let keys = match list(&text.replace('\n', ",")).as_slice() {
-        keys @ ([_] | [_, _]) => keys.iter().map(|key| Ok(TokenKey::read(key)?)).collect(),
+        keys @ ([_] | [_, _]) => keys.iter().map(read).collect(),
         keys => Err(ValueError::KeyCount(keys.len())),
     };
     // The widths at which `openssl` and `base64` wrap their output.
