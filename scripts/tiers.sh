@@ -131,6 +131,7 @@ tier_interop() {
   all_tests --test native -- balancers:: dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
   ignored_tests --test native -- rollouts::python::
   RUST_TEST_THREADS=$cpus all_tests --test clients -- --include-ignored
+  step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Java Go Python Node
   step scripts/monitoring.sh "$ROLLCALL_BIN"
   step scripts/api-schema.sh "$ROLLCALL_BIN"
   if unshare --mount true 2>/dev/null; then
@@ -161,11 +162,13 @@ tier_ecosystem() {
   with_program
   ignored_tests --test long -- ecosystem:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
+  step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Spring Dubbo
   step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
 }
 
 # 9fd9bf0 is the oldest release whose members work beside today's.
 tier_upgrade() {
+  step scripts/semver.sh
   CLUSTER_TESTS_FORMER_PROGRAM=${CLUSTER_TESTS_FORMER_PROGRAM:-$(release_program 9fd9bf0)}
   CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 9b1b697)}
   CLUSTER_TESTS_LAST_PROGRAM=${CLUSTER_TESTS_LAST_PROGRAM:-$(release_program e44712bc)}
