@@ -130,3 +130,25 @@ async fn control_characters_in_notes_stay_text_and_reach_no_terminal() -> Result
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn contents_that_multiply_or_nest_get_a_short_list_of_changed_keys() -> Result<()> {
+    let (cluster, user, _) = start().await?;
+    let level = |n: usize| format!("a{n}: &a{n} [{}]\n", format!("*a{},", n - 1).repeat(9));
+    let multiplying = format!("a0: &a0 1\n{}", String::from_iter((1..40).map(level)));
+    let nested = format!("? a{}\n: 1\n", "[0]".repeat(50_000));
+    attack(cluster.node(0), 128 * MIB, async || {
+        for before in [&multiplying, &nested] {
+            let body = json!({"type": "yaml", "before": before, "after": before.replace(" 1\n", " 2\n")});
+            let found = send(&user, "POST configuration/changed-keys?name=c", body)
+                .await?
+                .json()?;
+            ensure!(
+                found["keys"].is_array() && found.to_string().len() < 4_000,
+                "{found}"
+            );
+        }
+        Ok(())
+    })
+    .await
+}

@@ -121,6 +121,7 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write("POST rollout?name=c", content(base), 403).await?;
     write("PUT rollout?name=c", json!({"id": "1", "action": "abort"}), 403).await?;
     write("POST configurations/import", Value::Null, 400).await?;
+    write("POST configurations/unpack", Value::Null, 400).await?;
     let baselines = json!({"items": [{"group": "DEFAULT_GROUP", "name": "c", "baseline": {}}]});
     write("PUT configurations/baselines", baselines, 204).await?;
 

@@ -60,7 +60,7 @@ fn value<'a>(parameter: &'a Value, version: &'a str) -> Option<&'a str> {
         "id" | "ids" | "version" => version,
         "pageNo" => "1",
         "pageSize" => "100",
-        "content" => "password",
+        "content" | "key" => "password",
         "show" => "all",
         "search" => "blur",
         _ if parameter["schema"]["type"] == "boolean" => "true",

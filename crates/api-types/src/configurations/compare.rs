@@ -133,7 +133,7 @@ pub struct TakeOverBody {
     /// The format of both.
     #[serde(rename = "type")]
     pub kind: ConfigurationType,
-    /// Key paths, as a comparison has them. One that `source` lacks is removed.
+    /// Key paths, as a comparison has them, or selectors of the changed keys from `content` to `source`. A key that `source` lacks is removed.
     #[serde(default)]
     pub keys: Vec<String>,
 }

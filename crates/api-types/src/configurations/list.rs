@@ -16,7 +16,7 @@ pub struct ConfigurationsQuery {
     pub group: Option<String>,
     /// A part of the name, the group or the description.
     pub text: Option<String>,
-    /// A part of the content, or of the content of a gray release. Items then have `matches`.
+    /// A part of the content, or of the content of a gray release, or of a key path in them. Items then have `matches`.
     pub content: Option<String>,
     /// The format.
     #[serde(rename = "type")]

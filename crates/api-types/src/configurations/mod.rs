@@ -3,6 +3,7 @@
 mod baselines;
 mod compare;
 mod configuration;
+mod keys;
 mod list;
 mod listeners;
 mod transfer;
@@ -20,13 +21,14 @@ pub use self::configuration::{
     Configuration, ConfigurationAttributes, ConfigurationQuery, ConfigurationType, ConfigurationVersion,
     GrayRelease, GrayReleaseQuery, GrayReleaseWithContent, Revision, VersionChange, VersionsQuery,
 };
+pub use self::keys::{ChangedKey, ChangedKeys, ChangedKeysBody, KeyHistoryQuery, KeyObstacle, KeyVersion};
 pub use self::list::{ConfigurationFilters, ConfigurationSummary, ConfigurationsQuery, MatchingLine};
 pub use self::listeners::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
 };
 pub use self::transfer::{
     CloneBody, ClonedName, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy, TransferReport,
-    TransferredItem,
+    TransferredItem, UnpackedConfiguration, UnpackedFile,
 };
 pub use self::writes::{
     AUTHOR, CheckBody, CheckResult, GrayBody, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody,
@@ -52,6 +54,12 @@ crate::endpoints! {
     RemoveConfiguration: DELETE "configuration" (RemoveQuery, Nothing) -> Nothing;
     /// Lists the versions of a configuration, the newest first, also of a removed one.
     ListConfigurationVersions: GET "configuration/versions" (VersionsQuery, Nothing) -> Json<Page<ConfigurationVersion>>;
+    /// Lists the kept versions that have changed a key, the newest first.
+    ListKeyVersions: GET "configuration/key-history" (KeyHistoryQuery, Nothing) -> Json<Page<KeyVersion>>;
+    /// Says which keys an edit changes. Changes nothing.
+    ///
+    /// Unlike a comparison, it follows the items of a list in YAML and JSON when they shift.
+    PreviewChangedKeys: POST "configuration/changed-keys" (Name, Json<ChangedKeysBody>) -> Json<ChangedKeys>;
     /// Publishes a former version anew, with its attributes.
     ///
     /// This rolls back a change, or brings back a removed configuration. It never removes one.
@@ -80,10 +88,16 @@ crate::endpoints! {
     ExportConfigurations: GET "configurations/export" (ExportQuery, Nothing) -> Zip;
     /// Imports a zip file into a namespace.
     ImportConfigurations: POST "configurations/import" (ImportQuery, Zip) -> Json<TransferReport>;
+    /// Returns the configurations in a zip file, so that they can be proposed. Changes nothing.
+    ///
+    /// At most 100, whose contents together have at most `message_limit` bytes.
+    UnpackConfigurations: POST "configurations/unpack" (InNamespace, Zip) -> Json<UnpackedFile>;
     /// Copies configurations into a namespace.
     CloneConfigurations: POST "configurations/clone" (ImportQuery, Json<CloneBody>) -> Json<TransferReport>;
     /// Lists what `rollcall config apply` remembers of the configurations of a namespace, in descending order of group and name.
     ListBaselines: GET "configurations/baselines" (BaselinesQuery, Nothing) -> Json<Page<NamedBaseline>>;
+    /// Reads the baseline of one configuration. It has no fingerprints unless `rollcall config apply` manages that.
+    GetBaseline: GET "configuration/baseline" (Name, Nothing) -> Json<Baseline>;
     /// Sets baselines, all or none. Needs the right to write their configurations, and changes none of these.
     ///
     /// 409 if one has a lower revision than its source has stored.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::configuration::ConfigurationType;
+use super::configuration::{ConfigurationAttributes, ConfigurationType};
 use crate::{Name, default_namespace};
 
 /// Which configurations of a namespace to export. All filters must hold. Gray releases are not exported.
@@ -119,5 +119,44 @@ pub struct TransferReport {
     /// The configurations, in the order of the request.
     pub items: Vec<TransferredItem>,
     /// The entries of the zip file that are no configurations, each with the reason.
+    pub unrecognized: Vec<String>,
+}
+
+/// A configuration in a zip file.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct UnpackedConfiguration {
+    /// The name that an import would give it.
+    #[serde(flatten)]
+    pub name: Name,
+    /// Its attributes.
+    #[serde(flatten)]
+    pub attributes: ConfigurationAttributes,
+    /// Its content.
+    pub content: String,
+}
+
+impl UnpackedConfiguration {
+    /// An item of a file.
+    pub fn new(name: Name, attributes: ConfigurationAttributes, content: String) -> Self {
+        UnpackedConfiguration {
+            name,
+            attributes,
+            content,
+        }
+    }
+}
+
+/// What a zip file has.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct UnpackedFile {
+    /// The configurations.
+    pub items: Vec<UnpackedConfiguration>,
+    /// The entries that are no configurations, each with the reason.
     pub unrecognized: Vec<String>,
 }

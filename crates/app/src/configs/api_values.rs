@@ -2,7 +2,7 @@
 
 use rollcall_api_types::configurations::{ConfigurationAttributes, ConfigurationType, GrayRelease, Revision};
 use rollcall_api_types::{ApiError, Cursor, Name, Paging, Time, U64};
-use rollcall_consensus::parts::configurations::{Audience, Author, Entry, Release, Which};
+use rollcall_consensus::parts::configurations::{Attributes, Audience, Author, Entry, Release, Which};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, limits};
 use rollcall_domain::configs::draft::{self, effective_kind, is_encrypted};
@@ -140,16 +140,19 @@ pub(super) fn formal_revision(leading: &Release) -> Revision {
 }
 
 pub(super) fn attributes(key: &ConfigurationKey, release: &Release) -> ConfigurationAttributes {
-    let said = &release.attributes;
+    attributes_of(key.data_id(), &release.attributes)
+}
+
+pub(super) fn attributes_of(data_id: &str, said: &Attributes) -> ConfigurationAttributes {
     let text = |text: &Option<SmolStr>| text.as_deref().unwrap_or_default().to_owned();
     ConfigurationAttributes {
-        kind: type_of(effective_kind(key.data_id(), said)),
+        kind: type_of(effective_kind(data_id, said)),
         description: text(&said.description),
         application: text(&said.app),
         tags: list(said.tags.as_deref().unwrap_or_default())
             .map(str::to_owned)
             .collect(),
-        encrypted: is_encrypted(key.data_id(), said),
+        encrypted: is_encrypted(data_id, said),
     }
 }
 

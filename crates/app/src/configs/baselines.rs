@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::configurations::{self as api, BaselinesQuery, MAX_BASELINES, NamedBaseline};
-use rollcall_api_types::{ApiError, Page, U64};
+use rollcall_api_types::{ApiError, Name, Page, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::baselines::{self as part, Baseline, Command, OWNERS_LEVEL, Outcome, Owner};
 use rollcall_consensus::parts::configurations::Key;
@@ -11,7 +11,7 @@ use rollcall_core::{Limit, Limits};
 use rollcall_domain::configs::draft::{self, store_key, table_key};
 use rollcall_node::Subject;
 
-use super::api_values::namespace_id;
+use super::api_values::{key_of, namespace_id};
 use super::request_error::RequestError;
 use super::{Configurations, Refusal};
 use crate::sender::Sender;
@@ -23,6 +23,19 @@ const SCAN_STEP: usize = 1_000;
 
 /// New baselines. One without an owner keeps the one that it has.
 type Baselines = BTreeMap<Key, (Baseline, Option<Owner>)>;
+
+fn shown(stored: Baseline, owner: Owner) -> api::Baseline {
+    api::Baseline {
+        before: stored.before,
+        after: stored.after,
+        submitted: stored.submitted,
+        owner: (owner != Owner::default()).then_some(api::BaselineOwner {
+            source: owner.source,
+            revision: U64(owner.revision),
+            alias: owner.alias,
+        }),
+    }
+}
 
 impl Configurations {
     /// A page of the baselines that `sender` may read. Afterwards this member has all that was acknowledged before the call.
@@ -61,20 +74,29 @@ impl Configurations {
             .map(|(key, stored, owner)| NamedBaseline {
                 group: key.group.into(),
                 name: key.data_id.into(),
-                baseline: api::Baseline {
-                    before: stored.before,
-                    after: stored.after,
-                    submitted: stored.submitted,
-                    owner: (owner != Owner::default()).then_some(api::BaselineOwner {
-                        source: owner.source,
-                        revision: U64(owner.revision),
-                        alias: owner.alias,
-                    }),
-                },
+                baseline: shown(stored, owner),
             });
         Ok(Page::first(items, limit, |item| {
             (item.group.clone(), item.name.clone())
         }))
+    }
+
+    /// The baseline of one configuration as this member has it, or an empty one.
+    ///
+    /// # Errors
+    /// A wrong name, or an error of the store.
+    pub async fn baseline(&self, name: &Name) -> Result<api::Baseline, RequestError> {
+        let key = store_key(&key_of(name)?);
+        // Nothing sorts between a key and this one.
+        let next = Key {
+            data_id: format!("{}\0", key.data_id).into(),
+            ..key.clone()
+        };
+        let found = self.read_rows(move |rows| part::page(rows, None, Some(&next), 1, &|_| true));
+        let own = found.await?.pop().filter(|(found, ..)| *found == key);
+        Ok(own
+            .map(|(_, stored, owner)| shown(stored, owner))
+            .unwrap_or_default())
     }
 
     /// The folders of the baselines that `sender` may read.

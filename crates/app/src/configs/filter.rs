@@ -8,12 +8,13 @@ use rollcall_consensus::parts::configurations::{self as part, Release};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::model::glob;
 use rollcall_core::{ConfigurationKey, limits};
+use rollcall_domain::configs::differences::Typed;
 use rollcall_domain::configs::draft::effective_kind;
 use rollcall_domain::configs::line_search::{Phrase, SHOWN_LINES};
 use rollcall_domain::configs::table::Releases;
 
 use super::api_values::{
-    attributes, formal_revision, gray_release, leading, list, name_of, namespace_id, type_of,
+    attributes, formal_revision, gray_release, kind_of, leading, list, name_of, namespace_id, type_of,
 };
 use super::request_error::RequestError;
 use crate::sender::Sender;
@@ -129,7 +130,10 @@ impl Filter {
             .filter(|_| !item.attributes.encrypted);
         for version in readable.collect::<Vec<U64>>() {
             let text = part::text(rows, version.0)?.unwrap_or_default();
-            let (lines, n_lines) = phrase.lines_in(&String::from_utf8_lossy(&text));
+            let (lines, n_lines) = phrase.lines_and_keys_in(Typed {
+                kind: kind_of(item.attributes.kind),
+                text: &String::from_utf8_lossy(&text),
+            });
             item.match_count += n_lines;
             item.matches.extend(lines.into_iter().map(|found| MatchingLine {
                 version,

@@ -19,6 +19,7 @@
 //! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
 //! | [`list`], `filter.rs` | native API: pages, filters, the search in contents, removed configurations |
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
+//! | `changed_keys.rs`, `key_history.rs`, `unpack.rs` | native API: the keys that an edit changes; the versions of one key; the contents in a zip file |
 //! | `poll_succession.rs` | which long polls at several members belong to one client |
 //! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
@@ -26,6 +27,7 @@ pub(crate) mod api_values;
 pub(crate) mod baselines;
 pub mod batch;
 mod change_counts;
+mod changed_keys;
 pub mod clone;
 pub mod compare;
 pub(crate) mod delivery_warnings;
@@ -39,6 +41,7 @@ pub(crate) mod history_budget;
 pub mod import;
 pub mod import_zip;
 pub mod initial;
+mod key_history;
 pub mod list;
 pub(crate) mod listener_census;
 pub mod listeners;
@@ -55,6 +58,7 @@ pub mod texts;
 pub mod transfer;
 mod unchanged;
 mod undo;
+mod unpack;
 pub mod upstream;
 mod versions;
 pub(crate) mod write;

@@ -2,11 +2,12 @@
 
 use rollcall_api_types::configurations::{TakeOverBody, TakeOverResult};
 use rollcall_core::Limit;
-use rollcall_domain::configs::differences::{Differences, Typed, take_over};
+use rollcall_domain::configs::differences::{Differences, Typed, take_changes};
 use rollcall_node::Node;
 use tokio::time::Instant;
 
 use super::api_values::kind_of;
+use super::changed_keys::alignment_deadline;
 use super::compare::difference;
 use super::request_error::RequestError;
 use crate::application::Application;
@@ -32,7 +33,7 @@ pub async fn preview(app: &Application, body: TakeOverBody) -> Result<TakeOverRe
         TakeOverResult {
             keys: by_key.into_iter().map(difference).collect(),
             key_count: if found.is_by_key { found.count } else { 0 },
-            content: take_over(target, source, &body.keys),
+            content: take_changes(target, source, &body.keys, Some(alignment_deadline())),
         }
     };
     Ok(app.scans().page(work).await)

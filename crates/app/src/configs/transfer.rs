@@ -109,12 +109,8 @@ impl<'a> Transfer<'a> {
     pub async fn import(&self, file: Bytes) -> Result<TransferReport, RequestError> {
         let to = namespace_id(&self.query.namespace)?;
         let (items, unknown, _alone) = self.import.read_zip(Some(file), to, self.app.scans()).await?;
-        let reason = |entry: &Unknown| match entry {
-            Unknown::NoGroup(path) => format!("the path is not `group/name`: {path}"),
-            other => other.to_string(),
-        };
         Ok(TransferReport {
-            unrecognized: unknown.iter().map(reason).collect(),
+            unrecognized: unknown.iter().map(unrecognized).collect(),
             ..self.write(items).await?
         })
     }
@@ -191,6 +187,14 @@ impl<'a> Transfer<'a> {
             items: items.collect(),
             unrecognized: Vec::new(),
         })
+    }
+}
+
+/// An entry of a zip file that is no configuration, with the reason.
+pub(super) fn unrecognized(entry: &Unknown) -> String {
+    match entry {
+        Unknown::NoGroup(path) => format!("the path is not `group/name`: {path}"),
+        other => other.to_string(),
     }
 }
 

@@ -27,6 +27,12 @@ use super::api_values::{
 use super::request_error::RequestError;
 use crate::sender::Sender;
 
+/// A version, with the attributes that say how to read its content.
+pub(super) struct KeptVersion {
+    pub(super) listed: ConfigurationVersion,
+    pub(super) attributes: Attributes,
+}
+
 impl Configurations {
     /// A configuration with its content.
     ///
@@ -109,18 +115,34 @@ impl Configurations {
     /// As [`Configurations::detail`].
     pub async fn versions(&self, query: &VersionsQuery) -> Result<Page<ConfigurationVersion>, RequestError> {
         let (key, limit) = (key_of(&query.name)?, query.paging.limit);
-        let before = query.paging.after::<u64>()?;
-        if leading(&self.table.releases(&key)).is_none() {
+        let found = self
+            .kept_versions(&key, query.paging.after::<u64>()?, limit.get() + 1)
+            .await?;
+        Ok(Page::first(
+            found.into_iter().map(|kept| kept.listed),
+            limit,
+            |item| item.revision.version.0,
+        ))
+    }
+
+    /// At most about `most` versions below `before`, the newest first.
+    pub(super) async fn kept_versions(
+        &self,
+        key: &ConfigurationKey,
+        before: Option<u64>,
+        most: usize,
+    ) -> Result<Vec<KeptVersion>, RequestError> {
+        if leading(&self.table.releases(key)).is_none() {
             self.catch_up().await?;
         }
-        let (stored, releases) = (store_key(&key), self.table.releases(&key));
+        let (stored, releases) = (store_key(key), self.table.releases(key));
         let (is_unknown, present) = (releases == Releases::default(), releases.formal().cloned());
-        let read = move |rows: &dyn ReadRows| versions(rows, &stored, present, before, limit.get() + 1);
+        let read = move |rows: &dyn ReadRows| versions(rows, &stored, present, before, most);
         let found = self.history.read(read).await?;
         if found.is_empty() && before.is_none() && is_unknown {
-            return Err(not_found(&key, &Which::Formal).into());
+            return Err(not_found(key, &Which::Formal).into());
         }
-        Ok(Page::first(found, limit, |item| item.revision.version.0))
+        Ok(found)
     }
 
     /// The formal release of a configuration with this version, and its content. A version of another configuration is
@@ -183,9 +205,9 @@ fn versions(
     present: Option<Arc<Release>>,
     before: Option<u64>,
     most: usize,
-) -> Result<Vec<ConfigurationVersion>, RowsError> {
+) -> Result<Vec<KeptVersion>, RowsError> {
     let published = |release: &Release, current| {
-        Ok::<_, RowsError>(ConfigurationVersion {
+        let listed = ConfigurationVersion {
             revision: revision(release),
             change: match release.id == release.version {
                 true => VersionChange::Created,
@@ -193,6 +215,10 @@ fn versions(
             },
             note: note(rows, release.version)?,
             current,
+        };
+        Ok::<_, RowsError>(KeptVersion {
+            listed,
+            attributes: release.attributes.clone(),
         })
     };
     // The rows may be newer than `present`. So each version must be below the one before it.
@@ -213,11 +239,15 @@ fn versions(
             continue;
         };
         if change.entry.what == What::Removed && change.version < below {
-            found.push(ConfigurationVersion {
+            let listed = ConfigurationVersion {
                 revision: without_content(revision_ended_by(&change.entry), change.version),
                 change: VersionChange::Removed,
                 note: change.note.map(String::from),
                 current: false,
+            };
+            found.push(KeptVersion {
+                listed,
+                attributes: Attributes::default(),
             });
         }
         if change.entry.what != What::Created {

@@ -1,6 +1,7 @@
 //! Finds the lines of a text that have a phrase, in upper or lower case.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use memchr::memmem::Finder;
 use rollcall_platform::files::saved_file::with_unix_line_ends;
@@ -40,14 +41,34 @@ impl Phrase {
 
     /// The first [`SHOWN_LINES`] lines with the phrase, and the number of all such lines.
     pub fn lines_in(&self, text: &str) -> (Vec<FoundLine>, usize) {
+        self.lines_with(text, &BTreeSet::new(), "")
+    }
+
+    /// The phrase in lower case.
+    pub(super) fn text(&self) -> Cow<'_, str> {
+        String::from_utf8_lossy(self.0.needle())
+    }
+
+    /// As [`Phrase::lines_in`], with `further` lines. Those match at `word`, or else at their start.
+    pub(super) fn lines_with(
+        &self,
+        text: &str,
+        further: &BTreeSet<usize>,
+        word: &str,
+    ) -> (Vec<FoundLine>, usize) {
         let (mut shown, mut n_lines) = (Vec::new(), 0);
-        if !self.is_in(text) {
+        if further.is_empty() && !self.is_in(text) {
             return (shown, n_lines);
         }
         let text = plain(text);
         let lower = text.to_ascii_lowercase();
         for ((line, lower), number) in text.lines().zip(lower.lines()).zip(1..) {
-            let Some(offset) = self.0.find(lower.as_bytes()) else {
+            let of_further = || {
+                further
+                    .contains(&number)
+                    .then(|| lower.find(word).unwrap_or_default())
+            };
+            let Some(offset) = self.0.find(lower.as_bytes()).or_else(of_further) else {
                 continue;
             };
             n_lines += 1;

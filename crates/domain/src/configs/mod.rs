@@ -2,6 +2,7 @@
 
 pub mod differences;
 pub mod draft;
+mod key_search;
 pub mod line_diff;
 pub mod line_search;
 pub mod properties;

@@ -2,19 +2,20 @@
 
 use axum::body::Body;
 use rollcall_api_types::configurations::{
-    AppliedFolders, CheckConfiguration, CheckResult, CloneConfigurations, CompareConfigurations, Comparison,
-    Configuration, ConfigurationFilters, ConfigurationSummary, ConfigurationVersion, ExportConfigurations,
-    GetAppliedFolders, GetConfiguration, GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent,
-    ImportConfigurations, ListBaselines, ListConfigurationListeners, ListConfigurationVersions,
-    ListConfigurations, ListenersPage, NamedBaseline, PreviewTakeOver, PromoteGrayRelease,
+    AppliedFolders, Baseline, ChangedKeys, CheckConfiguration, CheckResult, CloneConfigurations,
+    CompareConfigurations, Comparison, Configuration, ConfigurationFilters, ConfigurationSummary,
+    ConfigurationVersion, ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration,
+    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, KeyVersion,
+    ListBaselines, ListConfigurationListeners, ListConfigurationVersions, ListConfigurations,
+    ListKeyVersions, ListenersPage, NamedBaseline, PreviewChangedKeys, PreviewTakeOver, PromoteGrayRelease,
     PublishConfiguration, PublishGrayRelease, Published, RemoveConfiguration, RestoreConfiguration,
-    SetBaselines, TakeOverResult, TransferReport, WithdrawGrayRelease,
+    SetBaselines, TakeOverResult, TransferReport, UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Page};
 use rollcall_app::configs::edit::Editor;
 use rollcall_app::configs::request_error::RequestError;
 use rollcall_app::configs::transfer::{self, Transfer};
-use rollcall_app::configs::{Refusal, compare, list, listeners, take_over};
+use rollcall_app::configs::{Configurations, Refusal, compare, list, listeners, take_over};
 use rollcall_app::sender::Sender;
 use rollcall_node::{Subject, Verb};
 
@@ -34,6 +35,8 @@ pub(super) fn rows() -> Vec<Row> {
         row::<PublishConfiguration, _>(Write, configuration, publish).with_texts(),
         row::<RemoveConfiguration, _>(Remove, |q| configuration(&q.name), remove),
         row::<ListConfigurationVersions, _>(Read, |q| configuration(&q.name), versions),
+        row::<ListKeyVersions, _>(Read, |q| configuration(&q.name), key_history),
+        row::<PreviewChangedKeys, _>(Read, configuration, changed_keys).with_texts(),
         row::<RestoreConfiguration, _>(Write, configuration, restore),
         row::<ListConfigurationListeners, _>(Read, |q| configuration(&q.name), listeners),
         row::<CheckConfiguration, _>(Read, configuration, check).with_texts(),
@@ -45,9 +48,11 @@ pub(super) fn rows() -> Vec<Row> {
         row::<CompareConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
         row::<ExportConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
         row::<ImportConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
+        row::<UnpackConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), unpack),
         row::<CloneConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
             .with_texts(),
         row::<ListBaselines, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), baselines),
+        row::<GetBaseline, _>(Read, configuration, baseline),
         row::<GetAppliedFolders, _>(Read, |_| Subject::Configurations(None), applied_folders),
         row::<SetBaselines, _>(
             Write,
@@ -102,6 +107,18 @@ async fn versions(
     request: Request<ListConfigurationVersions>,
 ) -> Result<Page<ConfigurationVersion>, Failure> {
     Ok(request.app.configurations().versions(&request.query).await?)
+}
+
+async fn key_history(request: Request<ListKeyVersions>) -> Result<Page<KeyVersion>, Failure> {
+    let app = request.app.application();
+    Ok(app
+        .configurations()
+        .key_history(app.scans(), request.query)
+        .await?)
+}
+
+async fn changed_keys(request: Request<PreviewChangedKeys>) -> Result<ChangedKeys, Failure> {
+    Ok(Configurations::changed_keys(request.app.application(), request.body).await?)
 }
 
 async fn restore(request: Request<RestoreConfiguration>) -> Result<Published, Failure> {
@@ -168,6 +185,10 @@ async fn import(request: Request<ImportConfigurations>) -> Result<TransferReport
     Ok(transfer.import(request.body).await?)
 }
 
+async fn unpack(request: Request<UnpackConfigurations>) -> Result<UnpackedFile, Failure> {
+    Ok(Configurations::unpack(request.app.application(), &request.query.namespace, request.body).await?)
+}
+
 async fn clone(request: Request<CloneConfigurations>) -> Result<TransferReport, Failure> {
     let note = |changed| request.notes.changed(changed);
     let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
@@ -180,6 +201,10 @@ async fn baselines(request: Request<ListBaselines>) -> Result<Page<NamedBaseline
         .configurations()
         .baselines(&request.query, &request.sender)
         .await?)
+}
+
+async fn baseline(request: Request<GetBaseline>) -> Result<Baseline, Failure> {
+    Ok(request.app.configurations().baseline(&request.query).await?)
 }
 
 async fn applied_folders(request: Request<GetAppliedFolders>) -> Result<AppliedFolders, Failure> {

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::keys::in_any_document;
 use super::{Typed, outline, values};
 use crate::configs::properties::split;
 use crate::configs::syntax::json_comments;
@@ -33,12 +34,6 @@ pub struct Location {
     pub bytes: Range<usize>,
     /// The same key has another value too, such as in the document of another profile.
     pub is_repeated: bool,
-}
-
-/// A key path without the number of its document.
-fn in_any_document(path: &str) -> &str {
-    let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
-    numbered.map_or(path, |(_, inner)| inner)
 }
 
 /// Finds the value at a key path. Of two equal keys, the last one counts.

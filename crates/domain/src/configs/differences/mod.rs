@@ -5,11 +5,17 @@
 //! | `tree.rs` | nested values, and the path of each |
 //! | `yaml.rs`, `toml.rs`, `properties.rs` | the values in a text. JSON is read as YAML, which keeps numbers as they are written |
 //! | `outline.rs`, `take_over.rs` | where each key stands; brings chosen keys from one text into another |
+//! | `keys.rs`, `changes.rs` | the keys of a text; which of them an edit changes |
+//! | `alignment.rs`, `take_items.rs` | which items of two lists belong together; brings whole items from one text into another |
 //! | `locate.rs` | where one value stands |
 
+mod alignment;
+mod changes;
+mod keys;
 mod locate;
 mod outline;
 mod properties;
+mod take_items;
 mod take_over;
 #[cfg(test)]
 mod tests;
@@ -19,12 +25,14 @@ mod yaml;
 
 use std::time::Instant;
 
+pub use self::changes::{KeyChange, KeyChanges};
+pub use self::keys::{Keys, KeysError};
 pub use self::locate::{LocateError, Location, locate};
+pub use self::take_items::take_changes;
 pub use self::take_over::take_over;
 use self::tree::Values;
 use super::line_diff::{DiffOp, DiffTag, align};
 use super::line_search::{cut, plain};
-use super::syntax;
 
 /// Largest number of differences that are listed.
 const LISTED: usize = 1_000;
@@ -95,15 +103,7 @@ impl Differences {
 
 /// `None` for a text without keys, with a mistake, or with too many values.
 fn values(kind: &str, text: &str) -> Option<Values> {
-    let read = match kind {
-        "yaml" => yaml::of_yaml,
-        "json" => yaml::of_json,
-        "toml" => toml::values,
-        "properties" => properties::values,
-        _ => return None,
-    };
-    syntax::check(kind, text).ok()?;
-    read(text)
+    keys::read(kind, text).ok()
 }
 
 fn by_key(left: &Values, right: &Values) -> Differences {

@@ -67,6 +67,12 @@ impl Entry {
         }
     }
 
+    /// Gives this entry, and all in it, other paths.
+    pub(super) fn rename(&mut self, renamed: &dyn Fn(&str) -> String) {
+        self.path = renamed(&self.path);
+        self.entries.iter_mut().for_each(|entry| entry.rename(renamed));
+    }
+
     /// This entry, and all in it.
     pub(super) fn all(&self) -> Vec<&Entry> {
         let below = self.entries.iter().flat_map(Entry::all);

@@ -25,8 +25,19 @@ type Paths<'a> = BTreeSet<&'a str>;
 /// `None` unless exactly these keys change. That may be impossible: an alias shares its value, an item of a list needs
 /// those before it, and the texts may be of different types.
 pub fn take_over(target: Typed<'_>, source: Typed<'_>, paths: &[String]) -> Option<String> {
+    take_renamed(target, source, paths, &str::to_owned)
+}
+
+/// The same, where `in_target` gives the path in the target for each one of the source.
+pub(super) fn take_renamed(
+    target: Typed<'_>,
+    source: Typed<'_>,
+    paths: &[String],
+    in_target: &dyn Fn(&str) -> String,
+) -> Option<String> {
     let (kind, text, source_text) = (target.kind, plain(target.text), plain(source.text));
     let (mut expected, theirs) = (values(kind, &text)?, values(source.kind, &source_text)?);
+    let theirs = Values::from_iter(theirs.into_iter().map(|(path, value)| (in_target(&path), value)));
     let (taken, mut removed): (Paths<'_>, Paths<'_>) =
         (paths.iter().map(String::as_str)).partition(|path| theirs.contains_key(*path));
     let filled = taken.iter().copied().flat_map(parents);
@@ -38,7 +49,8 @@ pub fn take_over(target: Typed<'_>, source: Typed<'_>, paths: &[String]) -> Opti
             .filter(|(path, _)| taken.contains(path.as_str())),
     );
 
-    let (outline, source_outline) = (outline::of(kind, &text)?, outline::of(source.kind, &source_text)?);
+    let (outline, mut source_outline) = (outline::of(kind, &text)?, outline::of(source.kind, &source_text)?);
+    source_outline.rename(in_target);
     let mut transplant = Transplant::new(&text, &outline, &source_text, &source_outline, &taken);
     transplant.edit(&outline)?;
     let text = edited(&text, 0..text.len(), transplant.edits)?;
@@ -50,11 +62,13 @@ pub fn take_over(target: Typed<'_>, source: Typed<'_>, paths: &[String]) -> Opti
         &|path| removed.contains(path),
         &mut cuts,
     )?;
-    let text = edited(&text, 0..text.len(), cuts)?;
+    edited(&text, 0..text.len(), cuts).filter(|text| has_values(kind, text, expected))
+}
 
+/// True when a text has exactly these values, on whichever lines.
+pub(super) fn has_values(kind: &str, text: &str, expected: Values) -> bool {
     let without_lines = |values: Values| values.into_iter().map(|(path, (value, _))| (path, value));
-    let is_exact = without_lines(values(kind, &text)?).eq(without_lines(expected));
-    is_exact.then_some(text)
+    values(kind, text).is_some_and(|found| without_lines(found).eq(without_lines(expected)))
 }
 
 fn parents(path: &str) -> impl Iterator<Item = &str> {
@@ -127,19 +141,40 @@ impl<'a> Transplant<'a> {
                 .push((entry.value..entry.end, shifted(value, from, to)?));
         }
         entry.entries.iter().try_for_each(|inner| self.edit(inner))?;
-        let Some(separator) = entry.separator else {
+        if entry.separator.is_none() {
             return Some(());
+        }
+        let end = Placement {
+            target: self.target,
+            parent: entry,
+            index: entry.entries.len(),
         };
-        let additions = self.additions.remove(entry.path.as_str()).unwrap_or_default();
-        additions
-            .into_iter()
-            .try_for_each(|theirs| self.append(entry, separator, theirs))
+        for theirs in self.additions.remove(entry.path.as_str()).unwrap_or_default() {
+            self.edits
+                .push(end.insert(self.source, theirs, &|path| !self.new.contains(path))?);
+        }
+        Some(())
     }
+}
 
-    /// Makes an entry of the source, without the keys that are not chosen, the last one in `parent`.
-    fn append(&mut self, parent: &Entry, separator: Separator, theirs: &Entry) -> Option<()> {
-        let last = parent.entries.last().unwrap_or(parent);
-        let indent = column(self.target, last.start)?;
+/// The place in `parent` after its first `index` entries.
+pub(super) struct Placement<'a> {
+    pub(super) target: &'a str,
+    pub(super) parent: &'a Entry,
+    pub(super) index: usize,
+}
+
+impl Placement<'_> {
+    /// The edit that puts an entry of `source` here, without the keys that are left out.
+    pub(super) fn insert(
+        &self,
+        source: &str,
+        theirs: &Entry,
+        is_left_out: &dyn Fn(&str) -> bool,
+    ) -> Option<Edit> {
+        let (parent, separator) = (self.parent, self.parent.separator?);
+        let neighbour = parent.entries.get(self.index.saturating_sub(1)).unwrap_or(parent);
+        let indent = column(self.target, neighbour.start)?;
         let dash = if theirs.is_item && separator == Separator::LineEnd {
             "- "
         } else {
@@ -151,18 +186,28 @@ impl<'a> Transplant<'a> {
             theirs.start
         };
         let mut cuts = Vec::new();
-        cut(self.source, theirs, &|path| !self.new.contains(path), &mut cuts)?;
-        let text = edited(self.source, start..theirs.end, cuts)?;
-        let text = shifted(&text, column(self.source, start)?, indent + dash.len())?;
-        let line = format!("\n{}{dash}{text}", " ".repeat(indent));
-        let (at, text) = match separator {
-            Separator::LineEnd if last.end == 0 => (0, format!("{text}\n")),
-            Separator::LineEnd => (line_end(self.target, last.end)?, line),
-            Separator::Comma if begins_line(self.target, last.start)? => (last.end, format!(",{line}")),
-            Separator::Comma => (last.end, format!(", {text}")),
+        cut(source, theirs, is_left_out, &mut cuts)?;
+        let text = edited(source, start..theirs.end, cuts)?;
+        let text = shifted(&text, column(source, start)?, indent + dash.len())?;
+        let gap = match separator {
+            Separator::LineEnd => format!("\n{}", " ".repeat(indent)),
+            Separator::Comma if begins_line(self.target, neighbour.start)? => {
+                format!(",\n{}", " ".repeat(indent))
+            }
+            Separator::Comma => ", ".to_owned(),
         };
-        self.edits.push((at..at, text));
-        Some(())
+        let (at, text) = match separator {
+            _ if self.index == 0 && !parent.entries.is_empty() => {
+                (neighbour.start, format!("{dash}{text}{gap}"))
+            }
+            Separator::LineEnd if neighbour.end == 0 => (0, format!("{text}\n")),
+            Separator::LineEnd => (
+                line_end(self.target, neighbour.end)?,
+                format!("{gap}{dash}{text}"),
+            ),
+            Separator::Comma => (neighbour.end, format!("{gap}{text}")),
+        };
+        Some((at..at, text))
     }
 }
 
@@ -175,7 +220,12 @@ fn has_only(entry: &Entry, is_meant: &dyn Fn(&str) -> bool) -> bool {
 }
 
 /// Adds the edits that remove values in `parent`, and the keys that have no other values.
-fn cut(text: &str, parent: &Entry, goes: &dyn Fn(&str) -> bool, cuts: &mut Vec<Edit>) -> Option<()> {
+pub(super) fn cut(
+    text: &str,
+    parent: &Entry,
+    goes: &dyn Fn(&str) -> bool,
+    cuts: &mut Vec<Edit>,
+) -> Option<()> {
     let mut entries = parent.entries.iter().peekable();
     let mut kept: Option<&Entry> = None;
     while let Some(first) = entries.next() {
@@ -202,7 +252,7 @@ fn cut(text: &str, parent: &Entry, goes: &dyn Fn(&str) -> bool, cuts: &mut Vec<E
 }
 
 /// A part of a text after edits, which are in order.
-fn edited(text: &str, part: Range<usize>, edits: Vec<Edit>) -> Option<String> {
+pub(super) fn edited(text: &str, part: Range<usize>, edits: Vec<Edit>) -> Option<String> {
     let (mut result, mut done) = (String::new(), part.start);
     for (bytes, replacement) in edits {
         result.push_str(text.get(done..bytes.start.max(done))?);

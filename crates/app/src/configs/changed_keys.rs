@@ -1,0 +1,73 @@
+//! Says which keys an edit changes. It sees only stored contents and those of the caller, so no value of a secret.
+
+use std::time::Duration;
+
+use rollcall_api_types::configurations::{ChangedKey, ChangedKeys, ChangedKeysBody, KeyObstacle};
+use rollcall_core::Limit;
+use rollcall_domain::configs::differences::{KeyChange, KeyChanges, Keys, KeysError, Typed};
+use rollcall_node::Node;
+use tokio::time::Instant;
+
+use super::Configurations;
+use super::api_values::kind_of;
+use super::request_error::RequestError;
+use crate::application::Application;
+
+/// Time for aligning the lists of two contents. It is generous, because a take-over must find the changes that were listed.
+const ALIGNMENT_TIME: Duration = Duration::from_secs(2);
+
+/// The keys of a content, if they can be known.
+pub(super) type KnownKeys = Result<Keys, KeyObstacle>;
+
+impl Configurations {
+    /// The keys that differ between the two contents of `body`.
+    ///
+    /// # Errors
+    /// A content is above the limit.
+    pub async fn changed_keys(app: &Application, body: ChangedKeysBody) -> Result<ChangedKeys, RequestError> {
+        let longest = body.before.len().max(body.after.len());
+        app.executor().node().limits().check(Limit::Message, longest)?;
+        let compare = move |_: &Node, _| {
+            let before = keys_of(kind_of(body.type_before.unwrap_or(body.kind)), &body.before);
+            between(&before, &keys_of(kind_of(body.kind), &body.after))
+        };
+        Ok(app.scans().page(compare).await)
+    }
+}
+
+pub(super) fn alignment_deadline() -> std::time::Instant {
+    (Instant::now() + ALIGNMENT_TIME).into_std()
+}
+
+pub(super) fn keys_of(kind: &str, text: &str) -> KnownKeys {
+    Keys::of(Typed { kind, text }).map_err(|error| match error {
+        KeysError::Format => KeyObstacle::Format,
+        KeysError::Syntax => KeyObstacle::Syntax,
+        _ => KeyObstacle::Structure,
+    })
+}
+
+pub(super) fn between(before: &KnownKeys, after: &KnownKeys) -> ChangedKeys {
+    let mut changes = ChangedKeys::default();
+    changes.obstacle_before = before.as_ref().err().copied();
+    changes.obstacle_after = after.as_ref().err().copied();
+    if let Ok(after) = after {
+        let found = KeyChanges::between(
+            before.as_ref().unwrap_or(&Keys::default()),
+            after,
+            Some(alignment_deadline()),
+        );
+        changes.key_count = found.count;
+        changes.keys = found.listed.into_iter().map(changed_key).collect();
+    }
+    changes
+}
+
+fn changed_key(change: KeyChange) -> ChangedKey {
+    let mut key = ChangedKey::default();
+    key.path = change.path;
+    key.selector = change.selector;
+    key.before = change.before;
+    key.after = change.after;
+    key
+}

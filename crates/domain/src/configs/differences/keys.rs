@@ -1,0 +1,85 @@
+//! The keys of one text, and why a text may have none.
+
+use super::tree::Values;
+use super::{Typed, properties, toml, yaml};
+use crate::configs::line_search::plain;
+use crate::configs::syntax;
+
+/// Why the keys of a text are not known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum KeysError {
+    /// It is no YAML, JSON, properties or TOML.
+    #[error("its format has no keys")]
+    Format,
+    /// It does not parse.
+    #[error("it has a syntax error")]
+    Syntax,
+    /// It parses, but is too large or has no path for each value.
+    #[error("it has more than 64 levels or about 50,000 values, or a value without a key of its own")]
+    Structure,
+}
+
+/// The values of a text by their paths. The default has none.
+#[derive(Clone, Debug, Default)]
+pub struct Keys {
+    pub(super) values: Values,
+    /// False where an author writes the positions into the keys, or spreads the items over the text.
+    pub(super) has_movable_items: bool,
+}
+
+impl Keys {
+    /// Reads a text. An empty one has no keys, also as JSON.
+    ///
+    /// # Errors
+    /// [`KeysError`].
+    pub fn of(Typed { kind, text }: Typed<'_>) -> Result<Keys, KeysError> {
+        let values = match read(kind, &plain(text)) {
+            Err(KeysError::Syntax) if text.is_empty() => Values::new(),
+            values => values?,
+        };
+        Ok(Keys {
+            values,
+            has_movable_items: matches!(kind, "yaml" | "json"),
+        })
+    }
+
+    /// Only the key at `path` and those below it. Unless it names a document, it means each.
+    #[must_use]
+    pub fn at(mut self, path: &str) -> Keys {
+        let is_below = |own: &str| own.strip_prefix(path).is_some_and(is_at_level);
+        self.values
+            .retain(|own, _| is_below(own) || is_below(in_any_document(own)));
+        self
+    }
+
+    /// The lines of the values whose path is wanted.
+    pub(in crate::configs) fn lines_where(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<usize> {
+        let wanted = self.values.iter().filter(|(path, _)| is_wanted(path));
+        wanted.map(|(_, (_, line))| *line).collect()
+    }
+}
+
+/// The values of a text that has no byte order mark.
+pub(super) fn read(kind: &str, text: &str) -> Result<Values, KeysError> {
+    let read = match kind {
+        "yaml" => yaml::of_yaml,
+        "json" => yaml::of_json,
+        "toml" => toml::values,
+        "properties" => properties::values,
+        _ => return Err(KeysError::Format),
+    };
+    syntax::check(kind, text).map_err(|_| KeysError::Syntax)?;
+    read(text).ok_or(KeysError::Structure)
+}
+
+/// True when the rest of a path does not begin in the middle of a key.
+pub(super) fn is_at_level(rest: &str) -> bool {
+    rest.is_empty() || rest.starts_with(['.', '['])
+}
+
+/// A key path without the number of its document.
+pub(super) fn in_any_document(path: &str) -> &str {
+    let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
+    numbered.map_or(path, |(_, inner)| inner)
+}
