@@ -1,6 +1,7 @@
 //! Configurations through the native API, with three nodes.
 
 mod compare;
+mod keys;
 mod listeners;
 mod lists;
 mod rights;

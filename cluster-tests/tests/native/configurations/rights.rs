@@ -58,6 +58,16 @@ async fn a_user_sees_and_copies_only_what_the_rights_cover() -> Result<()> {
     for (method, path, body) in [
         (
             Method::GET,
+            "configuration/key-history?namespace=cfg-dev&group=H&name=hidden&key=a".to_owned(),
+            None,
+        ),
+        (
+            Method::GET,
+            "configuration/baseline?namespace=cfg-dev&group=H&name=hidden".to_owned(),
+            None,
+        ),
+        (
+            Method::GET,
             "compare?namespace=cfg-dev&otherNamespace=cfg-vault".to_owned(),
             None,
         ),

@@ -90,3 +90,36 @@ async fn pages_and_searches_with_100_000_configurations() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn the_history_of_a_key_over_100_versions_of_30_kb() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    cluster.all_vote().await;
+    let (node, api) = (cluster.node(0), Api::of(cluster.node(0)));
+    let block = |n| {
+        format!(
+            "  partner{n:03}:\n    url: http://partner{n:03}.example/api\n    pool:\n      timeout: 3000\n      retries: 3\n"
+        )
+    };
+    let (blocks, mut version) = (String::from_iter((0..304).map(block)), "0".to_owned());
+    ensure!(blocks.len() >= 30_000);
+    for n in 0..100 {
+        let content = format!("clients:\n{blocks}  own:\n    timeout: {n}\n");
+        version = publish(&api, "name=a.yaml", &content, &version).await?;
+    }
+    let began = Instant::now();
+    let (n_items, _) = measure(
+        node,
+        "configuration/key-history?name=a.yaml&key=clients.own.timeout",
+        u32::MAX,
+    )
+    .await?;
+    ensure!(n_items == 100, "{n_items} versions");
+    ensure!(
+        began.elapsed() <= Duration::from_secs(1),
+        "it took {:?}",
+        began.elapsed()
+    );
+    Ok(())
+}

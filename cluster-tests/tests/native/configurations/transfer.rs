@@ -158,3 +158,22 @@ async fn a_copy_has_the_attributes_and_may_get_another_name() -> Result<()> {
         .await
         .map(drop)
 }
+
+#[tokio::test]
+async fn a_file_is_unpacked_to_the_byte_within_its_limit() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let ([a, ..], saved) = (callers(&cluster).await, "\u{feff}a: 1\r\n");
+    let unpack = async |n_files: usize| {
+        let file = zip((0..n_files).map(|n| (format!("G/{n}.yaml"), saved.to_owned())))?;
+        let request = a.request(Method::POST, "configurations/unpack?namespace=cfg-unpacked");
+        anyhow::Ok(request.body(file).send().await?.json::<Value>().await?)
+    };
+    let first = &unpack(100).await?["items"][0];
+    assert_eq!(
+        [&first["name"], &first["type"], &first["content"]],
+        ["0.yaml", "yaml", saved]
+    );
+    assert!(unpack(101).await?.to_string().contains("at most 100"));
+    assert!(a.all("configurations?namespace=cfg-unpacked").await?.is_empty());
+    Ok(())
+}

@@ -14,6 +14,7 @@ mod limits;
 #[cfg(feature = "all")]
 mod python;
 mod sharing;
+mod warnings;
 
 use std::time::Duration;
 

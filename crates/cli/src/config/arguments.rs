@@ -56,7 +56,13 @@ pub(crate) enum ConfigAction {
     Listeners(OneConfiguration),
     /// Lists all versions with author and note, the newest first
     #[command(arg = json())]
-    History(OneConfiguration),
+    History {
+        #[command(flatten)]
+        of: OneConfiguration,
+        /// only the changes of this key, with its old and new values
+        #[arg(long, value_name = "path")]
+        key: Option<String>,
+    },
     /// Takes back the last change. A second time brings the change back
     #[command(arg = override_rule())]
     Undo(OneConfiguration),
@@ -337,7 +343,7 @@ pub(crate) struct Export {
     pub chosen: Several,
 }
 
-/// Finds the lines that have a text, in upper or lower case
+/// Finds the lines with a text or a key path, in upper or lower case
 #[derive(Args)]
 #[command(arg = json())]
 pub(crate) struct Search {

@@ -1,5 +1,6 @@
 //! `rollcall config clone`.
 
+use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
     CloneBody, CloneConfigurations, ClonedName, ImportQuery, TransferOutcome, TransferPolicy, TransferredItem,
 };
@@ -7,6 +8,7 @@ use rollcall_domain::import::Item;
 
 use super::arguments::Copies;
 use super::lookup;
+use super::open_rollouts::OpenRollouts;
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome, api_name};
@@ -36,7 +38,16 @@ pub(super) async fn run(call: &Invocation, arguments: Copies) -> Result<Outcome,
     let body = CloneBody {
         items: items.collect(),
     };
+    let rollouts = OpenRollouts::read(&call.connection, Some(&query.namespace)).await;
     let report = call.connection.call::<CloneConfigurations>(&query, &body).await?;
+    for item in report.items.iter().filter(|item| {
+        matches!(
+            item.outcome,
+            TransferOutcome::Created | TransferOutcome::Overwritten
+        )
+    }) {
+        rollouts.warn_of_change(&Name::new(&query.namespace, &item.group, &item.name));
+    }
     if report.dry_run && !call.json {
         note("this is a dry run; nothing is written");
     }

@@ -5,8 +5,9 @@
 //! | `arguments.rs`, `*_arguments.rs`, `plan_flags.rs` | the arguments |
 //! | `server.rs` | requests to this cluster |
 //! | `lookup.rs` | finds what a command names |
-//! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
+//! | `lists.rs`, `versions.rs`, `keys.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
+//! | `open_rollouts.rs` | warns of a change that ends a rollout |
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
 //! | `secrets.rs`, `reference_check.rs` | `rollcall secrets`; checks the references in a content |
 //! | `apply/`, `export_folder.rs` | publishes a folder; writes one |
@@ -24,8 +25,10 @@ mod folder_names;
 mod folder_namespaces;
 mod gray;
 pub(crate) mod import;
+mod keys;
 mod lists;
 mod lookup;
+mod open_rollouts;
 mod plan_flags;
 mod proposal_arguments;
 mod proposal_report;
@@ -77,7 +80,10 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Watch { of, protocol } => {
             watch::run(call, of.name(call).await?, protocol.transport()).await?
         }
-        ConfigAction::History(of) => versions::history(call, server, &of.name(call).await?)
+        ConfigAction::History { of, key: Some(key) } => {
+            keys::history(call, &of.name(call).await?, key).await?.into()
+        }
+        ConfigAction::History { of, key: None } => versions::history(call, server, &of.name(call).await?)
             .await?
             .into(),
         ConfigAction::Get(it) => versions::get(call, server, it).await?.into(),
@@ -104,6 +110,7 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Remove { of, why } => publish::remove(call, of.name(call).await?, why.note).await?,
         ConfigAction::Undo(of) => {
             let name = of.name(call).await?;
+            open_rollouts::warn_of_rollout(&call.connection, &name).await;
             let undone = lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?;
             reference_check::warn_of_published(&call.connection, &name).await;
             undone

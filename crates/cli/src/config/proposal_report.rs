@@ -9,13 +9,15 @@ use rollcall_api_types::review::{
 };
 use rollcall_api_types::rollouts::GetRollout;
 use rollcall_api_types::{Name, U64};
+use rollcall_domain::configs::differences::Typed;
 use rollcall_domain::configs::draft::kind_of;
 use rollcall_domain::configs::{line_diff, syntax};
 use tokio::time::{Instant, sleep};
 
+use super::open_rollouts::warn_of_rollout;
 use super::reference_check::warn_of_references;
 use super::rules::{NamespaceNames, plan_text};
-use super::{lookup, rollout};
+use super::{keys, lookup, rollout};
 use crate::common_flags::Scope;
 use crate::connection::Refusal;
 use crate::error::CommandError;
@@ -175,7 +177,9 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         before,
         ("proposed", content.unwrap_or_default()),
     ));
-    for part in [Output::plain_lines([title].into_iter().chain(fields)), diff] {
+    let keys = changed_keys(&found, present.as_ref(), before.1);
+    let head = Output::plain_lines([title].into_iter().chain(fields).chain(keys));
+    for part in [head, diff] {
         part.print().map_err(CommandError::Output)?;
     }
     if let Some(end) = &proposal.closed {
@@ -185,8 +189,9 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         note("the proposed content is the published one");
     }
     warn_of_syntax(proposal, content, present.as_ref());
-    if proposal.closed.is_none() {
-        warn_of_references(&call.connection, name, content.unwrap_or_default()).await;
+    warn_of_references(&call.connection, name, content.unwrap_or_default()).await;
+    if found.rollout.is_none() && !proposal.outdated {
+        warn_of_rollout(&call.connection, name).await;
     }
     if !found.verbatim_secrets.is_empty() {
         note(format_args!(
@@ -203,6 +208,27 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         ),
         false => format!("to approve: rollcall config proposal approve {id} {digest}"),
     }))
+}
+
+fn changed_keys(found: &ProposalWithContent, present: Option<&Configuration>, before: &str) -> Vec<String> {
+    let (old, new) = (present.map(|it| it.attributes.kind), found.proposal.details.kind);
+    let [old, new] = [old.or(new), new.or(old)].map(|kind| {
+        kind.map_or_else(
+            || kind_of(&found.proposal.name.name).to_owned(),
+            |kind| api_name(&kind),
+        )
+    });
+    let after = found.content.as_deref().unwrap_or_default();
+    keys::summary(
+        Typed {
+            kind: &old,
+            text: before,
+        },
+        Typed {
+            kind: &new,
+            text: after,
+        },
+    )
 }
 
 /// A label and the content that the author has seen, while the history has it.

@@ -10,6 +10,7 @@ use rollcall_api_types::rollouts::{GetRollout, RolloutState};
 use serde_json::json;
 
 use super::lookup;
+use super::open_rollouts::OpenRollouts;
 use super::proposal_arguments::{OneProposal, Open, ProposalAction};
 use super::proposal_report::{self as report, query_of};
 use super::publish::{read_file, split_tags};
@@ -79,12 +80,17 @@ pub(super) async fn run(call: &Invocation, action: ProposalAction) -> Result<Out
             })
         }
         ProposalAction::Approve { of, digest, remark } => {
-            let query = query_of(&of.find(call).await?);
+            let found = of.find(call).await?;
+            let query = query_of(&found);
+            let rollouts = OpenRollouts::read(&call.connection, Some(&query.name.namespace)).await;
             let done = call
                 .connection
                 .call::<ApproveProposal>(&query, &ApprovalBody { digest, remark })
                 .await?;
             if done.rollout.is_none() {
+                if found.closed.is_none() {
+                    rollouts.warn_of_change(&query.name);
+                }
                 warn_of_published(&call.connection, &query.name).await;
             }
             call.show(&done, |done| {

@@ -18,6 +18,7 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{Attributes, Publishing, Put};
 use super::lookup;
+use super::open_rollouts::{OpenRollouts, warn_of_rollout};
 use super::reference_check::{warn_of_published, wrong_reference};
 use super::server::{Configuration, Server};
 use crate::error::CommandError;
@@ -88,6 +89,19 @@ async fn publish(
                 "warning: this command encrypts nothing, though the name begins with cipher-; the text stays as it is",
             );
         }
+    }
+    let differs = |wanted: &Option<String>, present: &Option<String>| {
+        wanted
+            .as_deref()
+            .is_some_and(|wanted| wanted != present.as_deref().unwrap_or_default())
+    };
+    if differs(&text, &new.content)
+        || differs(&attributes.description, &new.desc)
+        || differs(&attributes.application, &new.app_name)
+        || differs(&attributes.tags, &new.config_tags)
+        || differs(&attributes.r#type, &new.r#type)
+    {
+        warn_of_rollout(&call.connection, name).await;
     }
     new.content = text.or(new.content);
     new.desc = attributes.description.or(new.desc);
@@ -263,10 +277,14 @@ pub(super) async fn roll_back(
         base_version,
         note,
     };
+    let rollouts = OpenRollouts::read(&call.connection, Some(&name.namespace)).await;
     let restored = call.connection.call::<RestoreConfiguration>(name, &body).await;
     let new = lookup::with_hint(call, name, restored.map_err(Into::into))
         .await?
         .version;
+    if new != base_version {
+        rollouts.warn_of_change(name);
+    }
     warn_of_published(&call.connection, name).await;
     let name = short_name(name);
     Ok(Output::line(format_args!(
@@ -287,6 +305,7 @@ pub(super) async fn remove(
         arguments_for(&name)
     );
     let present = lookup::read(call, &name, None).await?;
+    warn_of_rollout(&call.connection, &name).await;
     let removal = RemoveQuery {
         name,
         base_version: present.revision.version,

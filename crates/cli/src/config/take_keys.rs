@@ -1,11 +1,13 @@
 //! `rollcall config take-over`: brings chosen keys of one configuration into another.
 
 use rollcall_api_types::configurations::{PreviewTakeOver, PublishBody, PublishConfiguration, TakeOverBody};
+use rollcall_domain::configs::differences::Typed;
 use rollcall_domain::configs::line_diff::{self, DiffTag};
 
 use super::arguments::TakeKeys;
-use super::lookup;
+use super::open_rollouts::warn_of_rollout;
 use super::reference_check::wrong_reference;
+use super::{keys, lookup};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::short_name;
@@ -38,7 +40,13 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
         keys: arguments.keys,
     };
     let preview = call.connection.call::<PreviewTakeOver>(&name, &body).await?;
-    let differs = |key: &&String| preview.keys.iter().any(|it| it.path.as_ref() == Some(*key));
+    let kind = &api_name(&kind);
+    let [before, after] = [&body.content, &body.source].map(|text| Typed { kind, text });
+    let aligned = keys::changes(before, after).unwrap_or_default().listed;
+    let differs = |key: &&String| {
+        preview.keys.iter().any(|it| it.path.as_ref() == Some(*key))
+            || aligned.iter().any(|it| it.selector == **key)
+    };
     if preview.keys.len() == preview.key_count
         && let Some(key) = body.keys.iter().find(|key| !differs(key))
     {
@@ -52,6 +60,7 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
         return Err(refusal(&wrong));
     }
     let diff = line_diff::unified(("before", &body.content), ("after", &content));
+    warn_of_rollout(&call.connection, &name).await;
     if arguments.dry_run {
         note("this is a dry run; nothing is published");
     } else {

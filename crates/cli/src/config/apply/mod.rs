@@ -67,6 +67,7 @@ pub(super) async fn run(call: &Invocation, arguments: Apply) -> Result<Outcome, 
     let mut items = Box::pin(plan::items(call, targets, &scope)).await?;
     items.iter().for_each(report::warn_of_other_contents);
     risks::warn(&items, &arguments);
+    risks::warn_of_rollouts(&call.connection, &items).await;
     if arguments.dry_run {
         return Box::pin(report::preview(call, &items, &arguments)).await;
     }

@@ -2,9 +2,11 @@
 
 use rollcall_domain::import::folder::is_sparse;
 
-use super::decision::{Claim, Step};
-use super::plan::Item;
+use super::decision::{Claim, Ending, Step};
+use super::plan::{Item, Route};
 use crate::config::apply_arguments::Apply;
+use crate::config::open_rollouts::warn_of_rollout;
+use crate::connection::Connection;
 use crate::output::note;
 
 pub(super) fn warn(items: &[Item], arguments: &Apply) {
@@ -31,6 +33,28 @@ pub(super) fn warn(items: &[Item], arguments: &Apply) {
     }
     if items.iter().any(removes) && is_sparse(&arguments.dir) {
         note("warning: this is a sparse checkout, and --prune takes the files that it leaves out as deleted");
+    }
+}
+
+/// The report names the rollouts that a run aborts itself.
+pub(super) async fn warn_of_rollouts(connection: &Connection, items: &[Item]) {
+    for item in items
+        .iter()
+        .filter(|item| item.step == Step::Change && item.route == Route::Direct)
+    {
+        let facts = &item.target.facts;
+        let aborts = item
+            .endings
+            .iter()
+            .any(|ending| matches!(ending, Ending::Abort(_)));
+        if !aborts
+            && facts
+                .rollout
+                .as_ref()
+                .is_some_and(|open| open.content != facts.file)
+        {
+            warn_of_rollout(connection, &item.name).await;
+        }
     }
 }
 

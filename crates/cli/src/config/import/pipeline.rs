@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use super::report::Report;
 use super::{ImportError, batch};
+use crate::config::open_rollouts::OpenRollouts;
 use crate::config::reference_check::warn_of_references;
 use crate::config::server::Server;
 use crate::output::note;
@@ -38,6 +39,7 @@ pub(crate) struct Pipeline<'a> {
     n_unconfirmed: usize,
     /// For each namespace, the number of configurations that both the source and this cluster have.
     pub(crate) n_in_both: BTreeMap<String, usize>,
+    rollouts: OpenRollouts,
     progress: Progress,
 }
 
@@ -54,6 +56,7 @@ impl<'a> Pipeline<'a> {
         Ok(Pipeline {
             message_limit: node.message_limit,
             awaits_import: node.awaits_import,
+            rollouts: OpenRollouts::read(&here.client, None).await,
             ..Self::without_configurations(here, options)
         })
     }
@@ -72,6 +75,7 @@ impl<'a> Pipeline<'a> {
             seen: HashMap::new(),
             n_unconfirmed: 0,
             n_in_both: BTreeMap::new(),
+            rollouts: OpenRollouts::default(),
             progress: Progress::new("", None),
         }
     }
@@ -152,18 +156,22 @@ impl<'a> Pipeline<'a> {
         }
         self.pending_bytes = 0;
         let (names, items): (Vec<_>, Vec<_>) = self.pending.drain(..).unzip();
-        let namespaces: Vec<_> = items
+        let full_names: Vec<_> = items
             .iter()
-            .map(|item| namespace_of(&item.namespace).to_owned())
+            .map(|item| Name::new(namespace_of(&item.namespace), &item.group, &item.data_id))
             .collect();
         let written = batch::write(self.here, self.options, items).await?;
         self.progress.add(names.len() as u64);
         let (mut conflict, mut unconfirmed) = (None, Vec::new());
-        for ((name, namespace), outcome) in names.into_iter().zip(namespaces).zip(written.outcomes) {
+        for ((name, full_name), outcome) in names.into_iter().zip(full_names).zip(written.outcomes) {
             let Some(outcome) = outcome else {
                 unconfirmed.push(name);
                 continue;
             };
+            if matches!(outcome, Outcome::Created | Outcome::Replaced) {
+                self.rollouts.warn_of_change(&full_name);
+            }
+            let namespace = full_name.namespace;
             self.report.count(&namespace, &name, &outcome);
             let is_here = match outcome {
                 Outcome::Created => !self.options.check,
