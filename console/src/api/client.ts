@@ -88,7 +88,7 @@ export async function open(request: ApiCall, signal?: AbortSignal): Promise<Resp
   const { method, path, query, body, bearer } = request;
   const file = body instanceof Blob && {
     bodySerializer: () => body,
-    headers: { 'Content-Type': 'application/octet-stream' },
+    headers: { ...headersOf(request), 'Content-Type': 'application/octet-stream' },
   };
   const headers = { ...headersOf(request), Authorization: bearer && `Bearer ${bearer}` };
   const options = { params: { query }, headers, body, signal, parseAs: 'stream', ...file };

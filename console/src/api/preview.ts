@@ -10,14 +10,17 @@ export interface Preview<T> {
   retry: () => void;
 }
 
+/** One call, or a function that makes several. */
+type Request<T> = ApiCall<T> | (() => Promise<T>);
+
 interface Answer<T> {
-  request: ApiCall<T>;
+  request: Request<T>;
   data?: T;
   error?: Error;
 }
 
 /** Sends `request` once it has stayed the same object for `pauseMs`. */
-export function usePreview<T>(request: ApiCall<T> | undefined, pauseMs = 0): Preview<T> {
+export function usePreview<T>(request: Request<T> | undefined, pauseMs = 0): Preview<T> {
   const [answer, setAnswer] = useState<Answer<T>>();
   const pending = request !== undefined && answer?.request !== request;
   useEffect(() => {
@@ -25,7 +28,7 @@ export function usePreview<T>(request: ApiCall<T> | undefined, pauseMs = 0): Pre
     const abort = new AbortController();
     const take = (outcome: Omit<Answer<T>, 'request'>) => abort.signal.aborted || setAnswer({ request, ...outcome });
     const ask = () =>
-      send(request, abort.signal).then(
+      (typeof request === 'function' ? request() : send(request, abort.signal)).then(
         (data) => take({ data }),
         (error) => take({ error }),
       );

@@ -24,6 +24,7 @@ export const configurationRoutes = [
       'line',
       'version',
       'against',
+      'key',
       'state',
       'release',
       'proposal',

@@ -29,7 +29,7 @@ export function definePreference<T extends string>(name: string, choices: readon
 }
 
 /** A browser may forbid storage. The choice then holds until the page is closed. */
-function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+export function withStorage<T>(use: (storage: Storage) => T): T | undefined {
   try {
     return use(localStorage);
   } catch {

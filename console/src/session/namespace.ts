@@ -1,8 +1,10 @@
 // The namespaces of the caller, and the one that the URL has chosen.
+
 import { useQuery } from '@tanstack/react-query';
 import { useSearch } from '@tanstack/react-router';
 import { call, type Schema } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
+import { withStorage } from '@/i18n/preference';
 
 export const DEFAULT_NAMESPACE = 'public';
 export const DEFAULT_GROUP = 'DEFAULT_GROUP';
@@ -18,17 +20,25 @@ export function useNamespaces(enabled = true) {
   });
 }
 
-/** The id. Without one in the URL it is the first that the caller has: the default namespace, if that is among them. */
-export function useNamespace(): string {
-  const chosen = useSearch({ strict: false, select: (search) => search.namespace });
-  const first = useNamespaces().data?.[0]?.id;
-  return chosen ?? first ?? DEFAULT_NAMESPACE;
+const LAST_NAMESPACE = 'rollcall.namespace';
+/** Read once, so that a choice in another tab never moves this one. */
+const ofLastVisit = withStorage((storage) => storage.getItem(LAST_NAMESPACE));
+
+export function rememberNamespace(id: string): void {
+  withStorage((storage) => storage.setItem(LAST_NAMESPACE, id));
 }
 
-/** The chosen namespace with the caller's rights in it, if the cluster knows it. */
-export function useNamespaceDetails(): Schema['Namespace'] | undefined {
-  const id = useNamespace();
-  return useNamespaces().data?.find((namespace) => namespace.id === id);
+/** The id. Without one in the URL it is that of the last visit, or else the first that the caller has. */
+export function useNamespace(): string {
+  const chosen = useSearch({ strict: false, select: (search) => search.namespace });
+  const all = useNamespaces().data;
+  return chosen ?? (all?.find(({ id }) => id === ofLastVisit) ?? all?.[0])?.id ?? DEFAULT_NAMESPACE;
+}
+
+/** A namespace, by default the chosen one, with the caller's rights in it, if the cluster knows it. */
+export function useNamespaceDetails(id?: string): Schema['Namespace'] | undefined {
+  const chosen = useNamespace();
+  return useNamespaces().data?.find((namespace) => namespace.id === (id ?? chosen));
 }
 
 /** From the id of a namespace to its name for people. Ids are often UUIDs. */

@@ -1,8 +1,10 @@
 // Who is signed in, and what they may do.
+
 import { createContext, use } from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { commonMessages } from '@/ui/messages';
+import { useNamespaceName } from './namespace';
 
 /** After a session has ended, it still has the last caller's rights, so that the page stays as it is. */
 export type Session = Schema['Session'] & { signedIn: boolean; hasEnded: boolean; signOut: () => Promise<void> };
@@ -24,8 +26,12 @@ type May = Schema['May'] | undefined;
 export function useNeeds() {
   const t = useMessages(commonMessages);
   const session = useSession();
+  const namespaceName = useNamespaceName();
   return {
-    write: (may: May, namespace: string): string | false => !may?.write && t.rightToWrite(namespace),
+    write: (may: May, namespace: string): string | false => !may?.write && t.rightToWrite(namespaceName(namespace)),
+    /** For a change of a configuration, which any reader who is signed in may propose. */
+    propose: (may: May, namespace: string): string | false =>
+      !may?.write && !session.signedIn && t.rightToWrite(namespaceName(namespace)),
     operate: (may: May = session.may): string | false => session.signedIn && !may.operate && t.rightToOperate,
   };
 }

@@ -1,11 +1,11 @@
 // The frame around all pages: side bar, top bar and notices.
 import { Outlet, useSearch } from '@tanstack/react-router';
 import { Menu as MenuIcon } from 'lucide-react';
-import { useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { SearchBox } from '@/features/search/SearchBox';
 import { useMessages } from '@/i18n/messages';
 import { useLiveUpdates } from '@/live/live-updates';
-import { useNamespace, useNamespaces, useProductionName } from '@/session/namespace';
+import { rememberNamespace, useNamespace, useNamespaces, useProductionName } from '@/session/namespace';
 import { useSession } from '@/session/session';
 import { Button } from '@/ui/Button';
 import { Drawer } from '@/ui/Dialog';
@@ -29,6 +29,9 @@ export function Shell() {
   const isProduction = useProductionName(namespace) !== undefined;
   const isChosen = useSearch({ strict: false, select: (search) => search.namespace !== undefined });
   const knowsNamespace = !useNamespaces().isPending || isChosen;
+  useEffect(() => {
+    if (isChosen) rememberNamespace(namespace);
+  }, [isChosen, namespace]);
   const pages = usePages();
   const live = useLiveUpdates(!session.hasEnded);
   const [showsLinks, setShowsLinks] = useState(false);

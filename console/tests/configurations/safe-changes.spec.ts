@@ -1,6 +1,5 @@
 // Rules, proposals and rollouts.
 import type { Schema } from '../../src/api/client';
-import type { Cluster } from '../harness/cluster';
 import { expect, test } from '../harness/fixtures';
 import { rowsOf, sideLink } from '../harness/locators';
 import type { User } from '../harness/user';
@@ -8,30 +7,18 @@ import { expectOnlyText, hostile } from '../hostile';
 import {
   addedLines,
   button,
+  CHANGED,
   Configurations,
   dialog,
   listenAt,
+  newReader,
   ORDERS,
   ORDERS_PATH,
   retype,
+  reviewChange,
   tab,
   YAML,
 } from './support';
-
-const CHANGED = YAML.replace('8080', '9090');
-
-/** The token of a new user who may only read. */
-async function newReader(cluster: Cluster, namespace: string): Promise<string> {
-  const [username, password] = [`ann-${namespace}`, 'password-of-ann'];
-  await cluster.api('POST', 'user', { query: { name: username }, body: { password, roles: ['ROLE_VIEWER'] } });
-  return cluster.login({ username, password });
-}
-
-async function reviewChange(user: User, begin = 'Edit'): Promise<void> {
-  await user.click(button(user.page, begin));
-  await retype(user, 2, '  port: 9090');
-  await user.click(button(user.page, 'Review'));
-}
 
 async function confirm({ page }: User, action: string): Promise<void> {
   await button(page, action).click();

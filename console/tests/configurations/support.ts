@@ -47,11 +47,11 @@ export class Configurations {
 
 type Connect = (options?: Partial<ClientOptions> & { node?: number }) => Promise<NacosClient>;
 
-/** One client at each of the `nodes`, from 127.0.0.11 on. */
-export function listenAt(connect: Connect, nodes = [0, 1, 2]): Promise<NacosClient[]> {
+/** One client at each of the `nodes`, by default from 127.0.0.11 on. */
+export function listenAt(connect: Connect, nodes = [0, 1, 2], first = 11): Promise<NacosClient[]> {
   return Promise.all(
     nodes.map(async (node, index) => {
-      const client = await connect({ node, ip: `127.0.0.${11 + index}`, application: 'orders' });
+      const client = await connect({ node, ip: `127.0.0.${first + index}`, application: 'orders' });
       await client.listen(ORDERS);
       return client;
     }),
@@ -97,3 +97,19 @@ export async function downloaded(page: Page, start: () => Promise<void>): Promis
   const [download] = await Promise.all([page.waitForEvent('download'), start()]);
   return readFileSync(await download.path());
 }
+
+/** The token of a new user who may only read. */
+export async function newReader(cluster: Cluster, namespace: string): Promise<string> {
+  const [username, password] = [`ann-${namespace}`, 'password-of-ann'];
+  await cluster.api('POST', 'user', { query: { name: username }, body: { password, roles: ['ROLE_VIEWER'] } });
+  return cluster.login({ username, password });
+}
+
+export async function reviewChange(user: User, begin = 'Edit'): Promise<void> {
+  await user.click(button(user.page, begin));
+  await retype(user, 2, '  port: 9090');
+  await user.click(button(user.page, 'Review'));
+}
+
+export const CHANGED = YAML.replace('8080', '9090');
+export const changedKeys = (scope: Page | Locator) => scope.locator('.key-table tr');

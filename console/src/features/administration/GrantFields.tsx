@@ -1,7 +1,10 @@
 // The fields for the roles of a user or a token.
+
 import { useState } from 'react';
 import { type ApiCall, call, type Schema } from '@/api/client';
+import { usePatternLabel } from '@/features/rules/pattern';
 import { useMessages } from '@/i18n/messages';
+import { useNamespaceName } from '@/session/namespace';
 import { useNamespaceChoices } from '@/session/namespace-choices';
 import { Segmented, SelectField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
@@ -13,7 +16,7 @@ import { messages } from './messages';
 export function useGrant(initialRoles: string[] = []) {
   const [grant, setGrant] = useState(grantOf(initialRoles));
   const present = useRoles();
-  const plan = planGrant(grant, present.data ?? []);
+  const plan = planGrant(grant, present.data ?? [], useNamespaceName()(grant.namespace));
   /** The calls for a change of the account; none until the present roles are known. */
   const callsWith = <T extends Schema['Warnings']>(change: ApiCall<T>): ApiCall<T | Schema['Warnings']>[] => {
     if (!present.data) return [];
@@ -25,6 +28,7 @@ export function useGrant(initialRoles: string[] = []) {
 export function GrantFields({ grant, setGrant, present, plan }: ReturnType<typeof useGrant>) {
   const t = useMessages(messages);
   const namespaces = useNamespaceChoices();
+  const label = usePatternLabel();
   const toggle = (role: string, wanted: boolean) =>
     setGrant({ ...grant, roles: wanted ? [...grant.roles, role] : grant.roles.filter((other) => other !== role) });
   return (
@@ -62,7 +66,7 @@ export function GrantFields({ grant, setGrant, present, plan }: ReturnType<typeo
                     <SafeText>
                       {name.startsWith('ROLE_') && t.builtInRoles[name]
                         ? t.builtInRoles[name]
-                        : permissions.map((each) => `${each.resource} (${each.action})`).join(', ')}
+                        : permissions.map((each) => `${label(each.resource)} (${each.action})`).join(', ')}
                     </SafeText>
                   </small>
                 </label>

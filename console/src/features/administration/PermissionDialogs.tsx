@@ -1,6 +1,8 @@
 // The dialogs that give a permission to a role, and take it away.
+
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
+import { usePatternLabel } from '@/features/rules/pattern';
 import { useMessages } from '@/i18n/messages';
 import { useNamespace } from '@/session/namespace';
 import { useNamespaceChoices } from '@/session/namespace-choices';
@@ -95,6 +97,7 @@ export function RemovePermissionDialog({
 }) {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
+  const resource = usePatternLabel()(permission.resource);
   return (
     <ActionDialog
       title={t.removePermission}
@@ -102,7 +105,7 @@ export function RemovePermissionDialog({
       verify={async () => !(await exists(permission))}
       confirm={common.remove}
       danger
-      done={t.removed(permission.resource)}
+      done={t.removed(resource)}
       onClose={onClose}
     >
       <Facts
@@ -111,7 +114,7 @@ export function RemovePermissionDialog({
           [
             t.resource,
             <SafeText key="resource" mono>
-              {permission.resource}
+              {resource}
             </SafeText>,
           ],
           [t.access, t.actions[permission.action]],

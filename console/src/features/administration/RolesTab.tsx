@@ -4,7 +4,9 @@ import { Link } from '@tanstack/react-router';
 import { Plus, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import type { Schema } from '@/api/client';
+import { usePatternLabel } from '@/features/rules/pattern';
 import { useMessages } from '@/i18n/messages';
+import { visible } from '@/text/visible';
 import { Tag } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { Drawer } from '@/ui/Dialog';
@@ -26,6 +28,7 @@ const SHOWN_PERMISSIONS = 3;
 
 export function RolesTab() {
   const t = useMessages(messages);
+  const label = usePatternLabel();
   const roles = useRoles();
   const [params, setParams] = useAdministrationParams();
   const needs = useNeedsAdministrator();
@@ -43,7 +46,7 @@ export function RolesTab() {
       <>
         {role.permissions.slice(0, SHOWN_PERMISSIONS).map(({ resource, action }) => (
           <Tag key={`${action} ${resource}`}>
-            <SafeText mono>{resource}</SafeText> · {t.actions[action]}
+            <Resource resource={resource} /> · {t.actions[action]}
           </Tag>
         ))}
         {role.permissions.length > SHOWN_PERMISSIONS && (
@@ -57,7 +60,7 @@ export function RolesTab() {
         label={t.tabs.roles}
         query={roles}
         rowKey={(role) => role.name}
-        textsOf={(role) => [role.name, ...role.permissions.map((permission) => permission.resource)]}
+        textsOf={(role) => [role.name, ...role.permissions.flatMap(({ resource }) => [resource, label(resource)])]}
         actions={
           <Button variant="primary" icon={Plus} needs={needs} onPress={() => setAdding(true)}>
             {t.addPermission}
@@ -111,7 +114,7 @@ function RoleDrawer({ role, onClose }: { role: Role; onClose: () => void }) {
             rows={role.permissions}
             rowKey={({ action, resource }) => `${action} ${resource}`}
             columns={[
-              { header: t.resource, cell: (row) => <SafeText mono>{row.resource}</SafeText> },
+              { header: t.resource, cell: (row) => <Resource resource={row.resource} /> },
               { header: t.access, width: 130, cell: (row) => t.actions[row.action] },
               {
                 header: common.actions,
@@ -140,5 +143,14 @@ function RoleDrawer({ role, onClose }: { role: Role; onClose: () => void }) {
         />
       )}
     </Drawer>
+  );
+}
+
+function Resource({ resource }: { resource: string }) {
+  const label = usePatternLabel();
+  return (
+    <span title={visible(resource)}>
+      <SafeText mono>{label(resource)}</SafeText>
+    </span>
   );
 }

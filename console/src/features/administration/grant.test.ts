@@ -23,3 +23,11 @@ test('a role of that name that allows something else is neither given nor widene
     expect(plan.permission).toEqual({ role: 'dev-read-2', resource: 'dev:*:*', action: 'r' });
   }
 });
+
+test('a new role has the name of its namespace, and its permission the id', () => {
+  expect(planGrant(READ_DEV, [], '生产, EU').permission).toEqual({
+    role: '生产-EU-read',
+    resource: 'dev:*:*',
+    action: 'r',
+  });
+});

@@ -25,10 +25,19 @@ export function grantOf(roles: string[]): Grant {
 }
 
 /** A present role is taken only if it allows exactly this, and a new one never has the name of another. */
-export function planGrant({ roles, namespace, action }: Grant, present: readonly Schema['Role'][]): GrantPlan {
+export function planGrant(
+  { roles, namespace, action }: Grant,
+  present: readonly Schema['Role'][],
+  namespaceName = namespace,
+): GrantPlan {
   if (!namespace) return { roles };
   const resource = `${namespace}:*:*`;
-  const stem = `${namespace.slice(0, STEM_LENGTH)}-${action === 'r' ? 'read' : 'write'}`;
+  const words =
+    namespaceName
+      .replace(/^ROLE_/i, '')
+      .match(/[\p{L}\p{N}_.-]+/gu)
+      ?.join('-') ?? namespace;
+  const stem = `${[...words].slice(0, STEM_LENGTH).join('')}-${action === 'r' ? 'read' : 'write'}`;
   for (let number = 1; ; number++) {
     const role = number === 1 ? stem : `${stem}-${number}`;
     const permissions = present.find((each) => each.name === role)?.permissions;

@@ -1,11 +1,13 @@
 // One box for each key or line that can be taken over.
+
+import { Value } from '@/features/configuration/keys/ChangedKeys';
+import { keyMessages } from '@/features/configuration/keys/messages';
 import { useMessages } from '@/i18n/messages';
 import { choicesOf, Segmented } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, ErrorNotice } from '@/ui/states';
 import { Table } from '@/ui/Table';
-import { Value } from './DifferenceTable';
 import { messages } from './messages';
 import type { useChoices } from './use-choices';
 
@@ -13,6 +15,7 @@ export function ChangeChoices(props: ReturnType<typeof useChoices>) {
   const { unit, choices, chosen } = props;
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
+  const keys = useMessages(keyMessages);
   const count = choices.filter(({ id }) => chosen.has(id)).length;
   return (
     <div className="change-choices">
@@ -26,6 +29,7 @@ export function ChangeChoices(props: ReturnType<typeof useChoices>) {
           <Segmented inline label={t.unit} choices={choicesOf(t.units)} value={unit} onChange={props.setUnit} />
         )}
       </div>
+      {props.obstacle && <p className="muted">{keys.onlyLines(keys.obstacles[props.obstacle])}</p>}
       <ErrorNotice error={props.error} onRetry={props.retry} />
       {choices.length > 0 && (
         <Table

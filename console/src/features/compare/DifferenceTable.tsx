@@ -1,10 +1,12 @@
 // The differences of a comparison: a row for each configuration, and below it one for each key or line.
+
 import { Link } from '@tanstack/react-router';
 import { ArrowLeft, ArrowRight } from 'lucide-react';
 import { type ReactNode, useMemo } from 'react';
 import type { Schema } from '@/api/client';
 import { MAX_ROWS, type PagedList } from '@/api/paged-list';
 import { type Name, NO_VERSION } from '@/features/configuration/data';
+import { Value } from '@/features/configuration/keys/ChangedKeys';
 import { useMessages } from '@/i18n/messages';
 import { useNamespaceName } from '@/session/namespace';
 import { useNeeds } from '@/session/session';
@@ -23,6 +25,7 @@ type Side = 'left' | 'right';
 export interface TakeOver {
   source: Name;
   target: Name;
+  mayWrite: boolean;
 }
 
 interface Row {
@@ -155,23 +158,12 @@ function SideCell({
           small
           icon={side === 'left' ? ArrowLeft : ArrowRight}
           label={visible(t.takeInto(sideLabel(comparison, side)))}
-          needs={needs.write(own.may, own.namespace)}
-          onPress={() => onTakeOver({ source: nameOf(other), target: nameOf(own) })}
+          needs={needs.propose(own.may, own.namespace)}
+          onPress={() => onTakeOver({ source: nameOf(other), target: nameOf(own), mayWrite: own.may.write })}
         >
           {t.takeOver}
         </Button>
       )}
     </div>
-  );
-}
-
-export function Value({ value }: { value: string | null | undefined }) {
-  const t = useMessages(messages);
-  return value ? (
-    <SafeText mono multiline limit={400}>
-      {value}
-    </SafeText>
-  ) : (
-    <span className="muted">{value === '' ? t.emptyValue : t.absent}</span>
   );
 }

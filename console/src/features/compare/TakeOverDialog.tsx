@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { call } from '@/api/client';
 import {
   type Configuration,
-  type Format,
+  hasKeys,
   isPublished,
   type Name,
   NO_RELEASE,
@@ -27,14 +27,12 @@ import type { TakeOver } from './DifferenceTable';
 import { messages } from './messages';
 import { useChoices } from './use-choices';
 
-const HAVE_KEYS: Format[] = ['yaml', 'json', 'properties', 'toml'];
-
-export function TakeOverDialog({ source, target, onClose }: TakeOver & { onClose: () => void }) {
+export function TakeOverDialog({ source, target, mayWrite, onClose }: TakeOver & { onClose: () => void }) {
   const t = useMessages(messages);
   const from = useConfiguration(source);
   const into = useConfiguration(target);
   if (from.data && into.data !== undefined && from.isFetchedAfterMount && into.isFetchedAfterMount) {
-    return <Review source={from.data} name={target} current={into.data} onClose={onClose} />;
+    return <Review source={from.data} name={target} current={into.data} mayWrite={mayWrite} onClose={onClose} />;
   }
   return (
     <Dialog
@@ -54,6 +52,7 @@ interface Props {
   source: Configuration;
   name: Name;
   current: Configuration | null;
+  mayWrite: boolean;
   onClose: () => void;
 }
 
@@ -68,7 +67,7 @@ function Review({ name, current, onClose, ...props }: Props) {
   const { type, description, application, tags } = source;
   const choices = useChoices(
     name,
-    seen.type === type && HAVE_KEYS.includes(type) ? type : undefined,
+    seen.type === type && hasKeys(type) ? type : undefined,
     source.content,
     seen.content,
   );
@@ -79,7 +78,7 @@ function Review({ name, current, onClose, ...props }: Props) {
     note: note.trim() || undefined,
     ...(isNew && { type, description, application, tags }),
   };
-  const procedure = useProcedure(name, body);
+  const procedure = useProcedure(name, body, { asProposal: !props.mayWrite });
   return (
     <ReviewDialog
       title={t.takeOverTitle(name.name)}
@@ -93,6 +92,7 @@ function Review({ name, current, onClose, ...props }: Props) {
       confirm={t.publish}
       outdated={outdated}
       procedure={procedure}
+      foldsKeys={!isNew}
       notices={
         isNew ? (
           <AttributeChanges before={undefined} after={attributesOf(source, type)} />

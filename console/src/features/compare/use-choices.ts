@@ -1,8 +1,10 @@
 // What can be taken over, key by key or line by line, and the content that comes of the user's choice.
+
 import { useMemo, useState } from 'react';
 import { call } from '@/api/client';
 import { usePreview } from '@/api/preview';
 import type { Format, Name } from '@/features/configuration/data';
+import { useChangedKeys } from '@/features/configuration/keys/use-changed-keys';
 import { withBytesOf } from '@/features/configuration/text/bytes';
 import { changesFrom, takeOver } from '@/features/configuration/text/take-over';
 import { useMessages } from '@/i18n/messages';
@@ -28,7 +30,7 @@ export function useChoices(name: Name, type: Format | undefined, source: string,
   const { namespace, group, name: dataId } = name;
   const request = useMemo(
     () =>
-      type && wantedUnit === 'key'
+      type && wantedUnit === 'key' && chosen.size > 0
         ? call('POST', 'configuration/take-over', {
             query: { namespace, group, name: dataId },
             body: { content: target, source, type, keys: [...chosen] },
@@ -37,8 +39,16 @@ export function useChoices(name: Name, type: Format | undefined, source: string,
     [namespace, group, dataId, type, wantedUnit, source, target, chosen],
   );
   const byKey = usePreview(request, PAUSE_MS);
-  const hasNoKeys = !type || byKey.data?.keyCount === 0;
+  const format = type ?? 'text';
+  const { changes, obstacle, pending } = useChangedKeys(name, { content: target, format }, { content: source, format });
+  const hasNoKeys = !pending && !changes?.keyCount;
   const unit = hasNoKeys ? 'line' : wantedUnit;
+  // A selector names an item by its position, which another version may give to another item.
+  const [chosenIn, setChosenIn] = useState(target);
+  if (chosenIn !== target) {
+    setChosenIn(target);
+    if (unit === 'key') setChosen(new Set([...chosen].filter((selector) => !selector.includes('['))));
+  }
   if (unit !== wantedUnit) {
     setUnit(unit);
     setChosen(NOTHING);
@@ -57,22 +67,19 @@ export function useChoices(name: Name, type: Format | undefined, source: string,
   const choices: Choice[] =
     unit === 'line'
       ? lines.map(({ id, fromA, before, after }) => ({ id, label: t.line(fromA + 1), before, after }))
-      : (byKey.data?.keys.map(({ path, left, right }) => ({
-          id: path ?? '',
-          label: path ?? '',
-          before: right,
-          after: left,
-        })) ?? []);
+      : (changes?.keys.map(({ selector, path, before, after }) => ({ id: selector, label: path, before, after })) ??
+        []);
   return {
     unit,
     setUnit(next: Unit) {
       setUnit(next);
       setChosen(NOTHING);
     },
-    mayChooseUnit: Boolean(type),
+    mayChooseUnit: !hasNoKeys,
+    obstacle,
     choices,
     /** Keys that differ beyond those that the node lists. */
-    unlisted: unit === 'key' ? (byKey.data?.keyCount ?? 0) - choices.length : 0,
+    unlisted: unit === 'key' ? (changes?.keyCount ?? 0) - choices.length : 0,
     chosen,
     setChosen,
     content,

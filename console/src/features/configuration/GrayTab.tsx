@@ -90,6 +90,7 @@ export function GrayTab({ bench }: { bench: Workbench }) {
         </div>
       </div>
       <DiffView
+        name={name}
         format={format}
         before={{ label: publishedLabel(formal.version), content: formal.content }}
         after={{ label: t.grayRelease, content: gray.content }}

@@ -26,6 +26,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Time } from '@/ui/Time';
 import { DeliveryBadge } from './Delivery';
 import { NO_VERSION } from './data';
+import { ManagedBadge } from './Managed';
 import { messages } from './messages';
 import { useConfigurationParams } from './url';
 import type { Workbench } from './use-workbench';
@@ -34,7 +35,7 @@ interface Props {
   bench: Workbench;
 }
 
-export function Badges({ bench: { configuration, editing, rollout } }: Props) {
+export function Badges({ bench: { name, configuration, editing, rollout } }: Props) {
   const t = useMessages(messages);
   return (
     <>
@@ -44,6 +45,7 @@ export function Badges({ bench: { configuration, editing, rollout } }: Props) {
           {t.gray}
         </StateBadge>
       )}
+      <ManagedBadge name={name} />
       {editing.draft && (
         <StateBadge tone="info" icon={Pencil}>
           {t.draft}
@@ -132,7 +134,13 @@ export function Actions({ bench }: Props) {
             icon: ShieldQuestion,
             onAction: () => navigate({ to: '/administration', search: { ...name, tab: 'who-can' } }),
           },
-          { label: common.remove, icon: Trash2, danger: true, needs, onAction: () => bench.setDialog('remove') },
+          {
+            label: common.remove,
+            icon: Trash2,
+            danger: true,
+            needs: bench.needsToPropose,
+            onAction: () => bench.setDialog('remove'),
+          },
         ]}
       />
       {needs && bench.canEdit && (

@@ -1,6 +1,7 @@
 // The content of a configuration, and its editor.
-import { FileQuestion, Lock, Plus } from 'lucide-react';
-import { useMemo, useRef } from 'react';
+
+import { FileQuestion, Lock, Plus, Search } from 'lucide-react';
+import { useMemo, useRef, useState } from 'react';
 import { SecretsPanel, SecretsToggle } from '@/features/secrets/SecretsPanel';
 import { useSecrets } from '@/features/secrets/use-secrets';
 import { useMessages } from '@/i18n/messages';
@@ -9,17 +10,18 @@ import { Button } from '@/ui/Button';
 import { SelectField, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
+import { useShortcut } from '@/ui/shortcut';
 import { Banner, Empty, Loaded } from '@/ui/states';
 import { FORMAT_CHOICES, FORMATS, NO_VERSION } from './data';
 import type { Attributes } from './draft/storage';
 import { hasChanges } from './draft/use-draft';
 import { CodeEditor, type EditorHandle } from './editor/CodeEditor';
-import { LARGE_CONTENT } from './editor/extensions';
 import { SyntaxState, useFinding, useSyntaxCheck } from './editor/syntax';
 import { useGrayTitle } from './GrayTab';
 import { AttributeLine } from './Header';
+import { KeyLink } from './keys/ChangedKeys';
 import { messages } from './messages';
-import { formatSize, formOf } from './text/bytes';
+import { formatSize, formOf, LARGE_CONTENT } from './text/bytes';
 import { useConfigurationParams } from './url';
 import type { Workbench } from './use-workbench';
 
@@ -76,7 +78,7 @@ export function TextTab({ bench }: Props) {
   );
 }
 
-function Text({ bench: { name, editing, release, format, configuration } }: Props) {
+function Text({ bench: { name, editing, release, format, configuration, editorMemory, dialog, gray } }: Props) {
   const t = useMessages(messages);
   const [params] = useConfigurationParams();
   const editor = useRef<EditorHandle>(null);
@@ -88,6 +90,10 @@ function Text({ bench: { name, editing, release, format, configuration } }: Prop
   const { lineEnds, hasBom, size } = useMemo(() => ({ ...formOf(content), size: formatSize(content) }), [content]);
   const secrets = useSecrets(name, Boolean(draft));
   const insert = (reference: string) => editor.current?.insert(reference);
+  const [path, setPath] = useState('');
+  const find = () => editor.current?.find();
+  // The browser's own search sees only the lines that are drawn.
+  useShortcut('mod+f', find, !dialog);
   const syntax = isLarge ? t.checkedInReview : <SyntaxState check={check} />;
   return (
     <div className="code-frame fill">
@@ -100,6 +106,8 @@ function Text({ bench: { name, editing, release, format, configuration } }: Prop
           readOnly={!draft}
           mistake={mistake}
           line={Number.parseInt(params.line ?? '', 10) || undefined}
+          memory={editorMemory}
+          onPath={setPath}
           onEdit={editing.edited}
         />
         {secrets.isOpen && <SecretsPanel secrets={secrets} onInsert={draft ? insert : undefined} />}
@@ -120,11 +128,15 @@ function Text({ bench: { name, editing, release, format, configuration } }: Prop
               syntax
             ))}
         </span>
+        {path && <KeyLink name={name} gray={gray} path={path} />}
         {hasChanges(draft) && editing.isStored && <span>{t.draftKept}</span>}
         <span>{FORMATS[format]}</span>
         <span>{t.lineEnds[lineEnds]}</span>
         {hasBom && <span>BOM</span>}
         <span>{size}</span>
+        <Button small variant="quiet" icon={Search} onPress={find}>
+          {t.find}
+        </Button>
         <SecretsToggle secrets={secrets} />
       </div>
     </div>

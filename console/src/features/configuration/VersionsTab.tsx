@@ -1,20 +1,22 @@
-// The history of a configuration: its versions, the diff of any two, and the rollback.
+// The history of a configuration: its versions, the diff of any two, the history of a key, and the rollback.
 import { Link } from '@tanstack/react-router';
 import { History, Undo2 } from 'lucide-react';
 import { useState } from 'react';
-import { call, type Schema } from '@/api/client';
-import { usePagedList } from '@/api/paged-list';
+import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { formatExact } from '@/i18n/time';
 import { StateBadge, Tag } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
+import { FilterField } from '@/ui/FilterField';
 import { SelectField } from '@/ui/fields';
 import { ListTable } from '@/ui/ListTable';
 import { Toolbar } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Empty, Loaded } from '@/ui/states';
-import { eventsOf, NO_RELEASE, NO_VERSION, type Release, useVersion } from './data';
+import { hasKeys, NO_RELEASE, NO_VERSION, type Release, useVersion, useVersions } from './data';
 import { DiffView } from './editor/DiffView';
+import { KeyHistory } from './keys/KeyHistory';
+import { keyMessages } from './keys/messages';
 import { messages } from './messages';
 import { RollbackReview } from './review/RollbackReview';
 import { useConfigurationParams } from './url';
@@ -24,10 +26,10 @@ type Version = Schema['ConfigurationVersion'];
 
 export function VersionsTab({ bench }: { bench: Workbench }) {
   const t = useMessages(messages);
-  const [params] = useConfigurationParams();
-  const list = usePagedList(call('GET', 'configuration/versions', { query: bench.name }), {
-    live: eventsOf(bench.name),
-  });
+  const keys = useMessages(keyMessages);
+  const [params, setParams] = useConfigurationParams();
+  const path = params.key?.trim();
+  const list = useVersions(bench.name);
   const versions = list.data ?? [];
   const chosen = params.version ?? versions.find(({ change }) => change !== 'removed')?.version;
   const cell = (row: Version) => (
@@ -63,9 +65,21 @@ export function VersionsTab({ bench }: { bench: Workbench }) {
   );
   if (!chosen || versions.length === 0) return table;
   return (
-    <div className="versions fill">
-      <div className="versions-list">{table}</div>
-      <VersionDiff bench={bench} versions={versions} chosen={chosen} />
+    <div className={path ? 'tab-panel' : 'versions fill'}>
+      <div className="versions-list">
+        {(path || hasKeys(bench.format)) && (
+          <div className="row">
+            <FilterField label={keys.history} value={params.key} onChange={(key) => setParams({ key })} />
+            {path && <Button onPress={() => setParams({ key: undefined }, 'push')}>{keys.allVersions}</Button>}
+          </div>
+        )}
+        {!path && table}
+      </div>
+      {path ? (
+        <KeyHistory name={bench.name} path={path} />
+      ) : (
+        <VersionDiff bench={bench} versions={versions} chosen={chosen} />
+      )}
     </div>
   );
 }
@@ -82,6 +96,9 @@ function VersionDiff({ bench, versions, chosen }: { bench: Workbench; versions: 
     versions.find(({ version }) => version === wanted)?.change === 'removed' ? NO_VERSION : wanted;
   const after = useVersion(name, withContent(chosen));
   const before = useVersion(name, withContent(against));
+  const isCurrent = chosen === current.version;
+  const wanted = withContent(isCurrent ? (versions[1]?.version ?? NO_VERSION) : chosen);
+  const restored = useVersion(name, wanted).data;
   const others = versions.filter(({ version }) => version !== chosen);
   const choices = [
     ...others.map(({ version, time }) => ({
@@ -90,9 +107,10 @@ function VersionDiff({ bench, versions, chosen }: { bench: Workbench; versions: 
     })),
     { value: NO_VERSION, label: t.nothing },
   ];
-  const side = (version: string, { content }: Release) => ({
+  const side = (version: string, { content, type }: Release) => ({
     label: version === NO_VERSION ? t.nothing : t.version(version),
     content,
+    format: type,
   });
   return (
     <div className="tab-panel">
@@ -106,16 +124,24 @@ function VersionDiff({ bench, versions, chosen }: { bench: Workbench; versions: 
           onChange={(next) => setParams({ version: chosen, against: next })}
         />
         <span className="grow" />
-        {withContent(chosen) !== NO_VERSION && chosen !== current.version && (
-          <Button icon={Undo2} needs={needs} disabled={!after.data} onPress={() => setFormer(after.data)}>
-            {current.version === NO_VERSION ? t.restore : t.rollBack}
+        {wanted !== NO_VERSION && (
+          <Button icon={Undo2} needs={bench.needsToPropose} disabled={!restored} onPress={() => setFormer(restored)}>
+            {isCurrent ? t.undo : current.version === NO_VERSION ? t.restore : t.rollBack}
           </Button>
         )}
       </Toolbar>
       <Loaded query={before}>
         {(left) => (
           <Loaded query={after}>
-            {(right) => <DiffView format={format} before={side(against, left)} after={side(chosen, right)} />}
+            {(right) => (
+              <DiffView
+                linksKeys
+                name={name}
+                format={format}
+                before={side(against, left)}
+                after={side(chosen, right)}
+              />
+            )}
           </Loaded>
         )}
       </Loaded>
@@ -125,6 +151,7 @@ function VersionDiff({ bench, versions, chosen }: { bench: Workbench; versions: 
           format={format}
           current={current}
           former={former}
+          mayWrite={!needs}
           isPrevious={former.version === versions[1]?.version}
           onDone={(publication) => {
             setFormer(undefined);

@@ -1,6 +1,8 @@
 // Reading one configuration, its gray releases and its versions.
-import { skipToken, type UseQueryResult, useQuery } from '@tanstack/react-query';
+
+import { queryOptions, type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { type ApiCall, call, hasStatus, type Schema, send } from '@/api/client';
+import { usePagedList } from '@/api/paged-list';
 import { cacheOptions, type ReadOptions } from '@/api/query';
 import { keyIn } from '@/app/url-state';
 import { useNamespaceDetails } from '@/session/namespace';
@@ -33,6 +35,8 @@ export const FORMATS: Record<Format, string> = {
   text: 'Text',
 };
 export const FORMAT_CHOICES = choicesOf(FORMATS);
+
+export const hasKeys = (format: Format): boolean => ['yaml', 'json', 'properties', 'toml'].includes(format);
 
 export function formatOf(name: string): Format | undefined {
   const ending = name.toLowerCase().replace(/^.*\./, '').replace(/^yml$/, 'yaml');
@@ -75,13 +79,15 @@ export function useConfiguration(name: Name, enabled = true) {
 }
 
 /** What the rules ask of the user. Each review reads it anew, since a new rule makes no event. */
-export function useRequirements(name: Name | undefined) {
-  return useQuery({
+export function requirementsQuery(name: Name) {
+  return queryOptions({
     queryKey: ['configuration/requirements', name],
-    queryFn: name
-      ? ({ signal }) => send(call('GET', 'configuration/requirements', { query: name }), signal)
-      : skipToken,
+    queryFn: ({ signal }) => send(call('GET', 'configuration/requirements', { query: name }), signal),
   });
+}
+
+export function useRequirements(name: Name) {
+  return useQuery(requirementsQuery(name));
 }
 
 export function useGrayRelease(name: Name, gray: string | undefined) {
@@ -99,13 +105,22 @@ export function useListedGrayRelease(name: Name, listed: Schema['GrayRelease'] |
 }
 
 /** The content of a version never changes. */
-export function useVersion(name: Name, version: string): UseQueryResult<Release> {
-  return useQuery({
+export function versionQuery(name: Name, version: string) {
+  return queryOptions<Release>({
     queryKey: ['configuration', name, version],
     queryFn: ({ signal }) =>
       version === NO_VERSION ? NO_RELEASE : send(call('GET', 'configuration', { query: { ...name, version } }), signal),
     staleTime: 'static',
   });
+}
+
+export function useVersion(name: Name, version: string): UseQueryResult<Release> {
+  return useQuery(versionQuery(name, version));
+}
+
+/** The newest first. */
+export function useVersions(name: Name) {
+  return usePagedList(call('GET', 'configuration/versions', { query: name }), { live: eventsOf(name) });
 }
 
 export async function fetchRelease(name: Name, gray?: string): Promise<Release> {
@@ -119,9 +134,15 @@ export async function isPublished(name: Name, content: string, base: string, gra
   return found.version !== base && found.content === content;
 }
 
-/** For `needs` of a button. Without `may`, the rights in the chosen namespace count. */
+/** For `needs` of a button. Without `may`, the rights in the namespace count. */
 export function useNeedsWrite(namespace: string, may?: Schema['May']): string | false {
-  const inNamespace = useNamespaceDetails()?.mayConfigurations;
+  const inNamespace = useNamespaceDetails(namespace)?.mayConfigurations;
   const everywhere = useSession().may;
   return useNeeds().write(may ?? inNamespace ?? everywhere, namespace);
+}
+
+/** The same for an action that becomes a proposal where the user may not write. */
+export function useNeedsProposal(namespace: string, may?: Schema['May']): string | false {
+  const needs = useNeeds();
+  return useNeedsWrite(namespace, may) && needs.propose(undefined, namespace);
 }

@@ -33,6 +33,7 @@ export const messages = defineMessages({
     content: 'Content',
     editorKeys: 'Tab indents. Esc and then Tab leaves the editor.',
     readOnly: 'Read-only',
+    find: 'Find',
     lineEnds: { LF: 'LF', CRLF: 'CRLF', CR: 'CR', mixed: 'Mixed line ends' },
     phrases: {} as Record<string, string>,
 
@@ -88,9 +89,12 @@ export const messages = defineMessages({
     reviewAgain: 'Review again',
     merge: 'Merge',
     merged: (version: string) => `Your draft is merged with version ${version}. The differences are your changes.`,
+    unmergedFormat: 'it is no YAML, JSON or properties',
+    mergedByLine: (version: string, reason: string) =>
+      `Your draft is merged with version ${version} by line, because ${reason}. Check that each change is in its place.`,
     theirChanges: 'Show their changes',
     conflicts: (count: number) => `Resolve ${plural(count, 'conflict')}`,
-    conflictsText: 'You and another author have changed the same lines. All other changes of both are kept.',
+    conflictsText: 'You and another author have changed the same lines or keys. All other changes of both are kept.',
     atLine: (line: number) => `Line ${formatNumber(line)}`,
     sides: { base: 'Before', theirs: 'Theirs', mine: 'Yours' },
     resolutions: { theirs: 'Keep theirs', mine: 'Keep yours', both: 'Keep both' },
@@ -138,6 +142,7 @@ export const messages = defineMessages({
     noVersions: 'No versions yet',
     comparedWith: 'compared with',
     nothing: 'Nothing',
+    undo: 'Undo',
     rollBack: 'Roll back',
     restore: 'Restore',
     rollBackTitle: (name: string, version: string) => `Roll back ${name} to version ${version}`,
@@ -160,6 +165,11 @@ export const messages = defineMessages({
     withdraw: 'Withdraw',
     withdrawTitle: (name: string) => `Withdraw the gray release of ${name}`,
     withdrawn: 'The gray release is withdrawn',
+
+    managed: 'Applied from a folder',
+    managedBy: (source: string) => `Applied from ${source}`,
+    managedText: (label: string) =>
+      `${label}. Unless its file has the same change, the next “rollcall config apply” fails with a conflict.`,
   },
   zh: {
     configurations: '配置列表',
@@ -191,6 +201,7 @@ export const messages = defineMessages({
     encrypted: '该内容由客户端加密，无法在此编辑。',
     content: '配置内容',
     editorKeys: 'Tab 键缩进。先按 Esc 再按 Tab 可离开编辑器。',
+    find: '查找',
     readOnly: '只读',
     lineEnds: { LF: 'LF', CRLF: 'CRLF', CR: 'CR', mixed: '混合换行符' },
     phrases: {
@@ -207,6 +218,10 @@ export const messages = defineMessages({
       close: '关闭',
       'Go to line': '跳转到行',
       go: '跳转',
+      'Fold line': '折叠',
+      'Unfold line': '展开',
+      unfold: '展开',
+      'folded code': '已折叠的内容',
       '$ unchanged lines': '$ 行未改动',
     },
 
@@ -261,9 +276,11 @@ export const messages = defineMessages({
     reviewAgain: '重新预览',
     merge: '合并',
     merged: (version) => `草稿已与版本 ${version} 合并。所示差异即你的改动。`,
+    unmergedFormat: '内容不是 YAML、JSON 或 Properties',
+    mergedByLine: (version, reason) => `${reason}，草稿已按行与版本 ${version} 合并。请核对每处改动的位置。`,
     theirChanges: '查看对方的改动',
     conflicts: (count) => `解决 ${formatNumber(count)} 处冲突`,
-    conflictsText: '你和另一位作者修改了相同的行。双方的其他改动都会保留。',
+    conflictsText: '你和另一位作者修改了相同的行或键。双方的其他改动都会保留。',
     atLine: (line) => `第 ${formatNumber(line)} 行`,
     sides: { base: '原内容', theirs: '对方的', mine: '你的' },
     resolutions: { theirs: '保留对方的', mine: '保留你的', both: '都保留' },
@@ -308,6 +325,7 @@ export const messages = defineMessages({
     noVersions: '还没有历史版本',
     comparedWith: '对比',
     nothing: '无',
+    undo: '撤销',
     rollBack: '回滚',
     restore: '恢复',
     rollBackTitle: (name, version) => `将 ${name} 回滚到版本 ${version}`,
@@ -329,5 +347,9 @@ export const messages = defineMessages({
     withdraw: '停止灰度',
     withdrawTitle: (name) => `停止 ${name} 的灰度发布`,
     withdrawn: '已停止灰度发布',
+
+    managed: '由目录发布',
+    managedBy: (source) => `由 ${source} 发布`,
+    managedText: (label) => `${label}。若源文件没有同样的改动，下一次“rollcall config apply”会因冲突而失败。`,
   },
 });

@@ -23,6 +23,7 @@ import { attributesOf } from './draft/attributes';
 import type { DraftFields } from './draft/storage';
 import { hasChanges, useDraft } from './draft/use-draft';
 import { useMerge } from './draft/use-merge';
+import type { EditorMemory } from './editor/CodeEditor';
 import { useConfigurationParams } from './url';
 
 export type Workbench = ReturnType<typeof useWorkbench>;
@@ -42,10 +43,11 @@ export function useWorkbench(name: Name, gray: string | undefined) {
   const isReplaced = own?.version && configuration && BigInt(configuration.version) > BigInt(own.version);
   const publication = isReplaced ? undefined : own;
   const closeDialog = () => setDialog(undefined);
-  const merge = useMerge(name.namespace, editing, release, closeDialog);
   const needs = useNeedsWrite(name.namespace, configuration?.may);
   const newFormat = keyIn(params.create, FORMATS);
   const attributes = attributesOf(configuration, newFormat ?? formatOf(name.name) ?? 'text');
+  const merge = useMerge(name.namespace, attributes.type, editing, release, closeDialog);
+  const [editorMemory] = useState<EditorMemory>({});
   const requirements = useRequirements(name).data;
   const rollouts = useRollouts(name.namespace);
   const mayDraft = !needs || (requirements?.mayPropose && !gray);
@@ -78,12 +80,14 @@ export function useWorkbench(name: Name, gray: string | undefined) {
     attributes,
     format: editing.draft?.attributes.type ?? attributes.type,
     needs,
+    needsToPropose: !requirements?.mayPropose && needs,
     canEdit,
     requirements,
     proposals: useProposals(name),
     rollouts,
     rollout: rollouts.data?.find((each) => nameKey(each) === nameKey(name)),
     editing,
+    editorMemory,
     merge,
     listeners: useListenerCounts(name, publication),
     publication,

@@ -1,7 +1,10 @@
 // Copies configurations to another namespace, group or name, after a preview.
+
 import { useCallback, useState } from 'react';
-import { call } from '@/api/client';
+import { call, send } from '@/api/client';
 import type { Name } from '@/features/configuration/data';
+import { MOST_PROPOSALS } from '@/features/configuration/review/use-rules';
+import { proposalMessages } from '@/features/proposals/messages';
 import { useMessages } from '@/i18n/messages';
 import { useNamespace } from '@/session/namespace';
 import { useNamespaceChoices } from '@/session/namespace-choices';
@@ -9,7 +12,8 @@ import { SelectField, TextField } from '@/ui/fields';
 import { nameOf } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
 import { messages } from './messages';
-import { TransferDialog, type TransferOptions } from './TransferDialog';
+import { TransferDialog } from './TransferDialog';
+import type { TransferOptions } from './use-transfer';
 
 export function CloneDialog(props: { originals: Name[]; onClose: () => void }) {
   const t = useMessages(messages);
@@ -30,12 +34,24 @@ export function CloneDialog(props: { originals: Name[]; onClose: () => void }) {
     },
     [originals, namespace, group, name],
   );
+  const { tooMany } = useMessages(proposalMessages);
+  const readCopies = useCallback(async () => {
+    if (originals.length > MOST_PROPOSALS) throw new Error(tooMany(MOST_PROPOSALS));
+    const copy = async (from: Name) => ({
+      ...(await send(call('GET', 'configuration', { query: nameOf(from) }))),
+      namespace,
+      group: group.trim() || from.group,
+      name: name.trim() || from.name,
+    });
+    return { items: await Promise.all(originals.map(copy)), unrecognized: [] };
+  }, [originals, namespace, group, name, tooMany]);
   return (
     <TransferDialog
       title={t.cloneTitle(originals.length)}
       verb={t.clone}
       namespace={namespace}
       requestOf={requestOf}
+      readCopies={readCopies}
       onClose={props.onClose}
     >
       <SelectField

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { useApi } from '@/api/query';
-import { FORMATS, useNeedsWrite } from '@/features/configuration/data';
+import { FORMATS, useNeedsProposal } from '@/features/configuration/data';
 import { listDrafts } from '@/features/configuration/draft/storage';
 import { useMessages } from '@/i18n/messages';
 import { useNamespaceName } from '@/session/namespace';
@@ -44,7 +44,7 @@ export function ConfigurationsPage() {
   });
   const [keys, setKeys] = useState(NOTHING);
   const [dialog, setDialog] = useState<{ name: DialogName; rows: Row[] }>();
-  const needs = useNeedsWrite(namespace);
+  const needs = useNeedsProposal(namespace);
   const selection = filters.isEverywhere ? undefined : { keys, onChange: setKeys };
   const selected =
     selection && keys.size > 0 && !list.outdated ? (list.data ?? []).filter((row) => keys.has(nameKey(row))) : [];
@@ -170,7 +170,7 @@ function SelectionActions({ rows, opener }: { rows: Row[]; opener: (name: Dialog
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
   const weakest = rows.find((row) => !row.may.write) ?? rows[0];
-  const needs = useNeedsWrite(weakest?.namespace ?? '', weakest?.may);
+  const needs = useNeedsProposal(weakest?.namespace ?? '', weakest?.may);
   return (
     <div className="row">
       <span className="muted">{common.selected(rows.length)}</span>

@@ -1,10 +1,11 @@
 // Imports a zip file of configurations, after a preview.
-import { useCallback, useState } from 'react';
-import { call } from '@/api/client';
+import { useCallback, useMemo, useState } from 'react';
+import { call, send } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { FileField } from '@/ui/fields';
 import { messages } from './messages';
-import { TransferDialog, type TransferOptions } from './TransferDialog';
+import { TransferDialog } from './TransferDialog';
+import type { TransferOptions } from './use-transfer';
 
 export function ImportDialog({ namespace, onClose }: { namespace: string; onClose: () => void }) {
   const t = useMessages(messages);
@@ -14,8 +15,19 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
       file && call('POST', 'configurations/import', { query: { namespace, ...options }, body: file }),
     [namespace, file],
   );
+  const readCopies = useMemo(
+    () => file && (() => send(call('POST', 'configurations/unpack', { query: { namespace }, body: file }))),
+    [namespace, file],
+  );
   return (
-    <TransferDialog title={t.importTitle} verb={t.import} namespace={namespace} requestOf={requestOf} onClose={onClose}>
+    <TransferDialog
+      title={t.importTitle}
+      verb={t.import}
+      namespace={namespace}
+      requestOf={requestOf}
+      readCopies={readCopies}
+      onClose={onClose}
+    >
       <FileField label={t.file} hint={t.fileHint} accept=".zip" onChange={setFile} />
     </TransferDialog>
   );

@@ -1,27 +1,38 @@
 // Removes configurations, and brings removed ones back.
 
+import { useQueries } from '@tanstack/react-query';
 import { useState } from 'react';
-import { call } from '@/api/client';
-import { fetchRelease, type Name, NO_VERSION, useRequirements } from '@/features/configuration/data';
+import { type ApiCall, call, type Schema } from '@/api/client';
+import { fetchRelease, type Name, NO_VERSION, versionQuery } from '@/features/configuration/data';
+import { ManagedBadge } from '@/features/configuration/Managed';
 import { Reach } from '@/features/configuration/review/Reach';
+import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
+import { ProposalField, RuleFields } from '@/features/configuration/review/RuleFields';
+import { MOST_PROPOSALS, useProposalChoice, useRules } from '@/features/configuration/review/use-rules';
 import { proposalMessages } from '@/features/proposals/messages';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
-import { Checkbox, TextField } from '@/ui/fields';
+import { TextField } from '@/ui/fields';
 import { nameOf } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
+import { ErrorNotice } from '@/ui/states';
 import { messages } from './messages';
 import { NamedList } from './NamedList';
+import { proposalOf } from './proposed-transfer';
 
 interface Props {
   namespace: string;
   /** With the versions that the user has seen. */
-  targets: (Name & { version: string })[];
+  targets: (Name & { version: string; may: Schema['May'] })[];
   onClose: () => void;
   onDone?: () => void;
 }
 
-const reach = (name: Name) => <Reach name={nameOf(name)} />;
+const reach = (name: Name) => (
+  <>
+    <Reach name={nameOf(name)} concerned={{ formal: true, removal: true }} /> <ManagedBadge name={name} />
+  </>
+);
 
 /** The calls are sent in order, so the last one tells whether all were made. */
 async function lastExists(targets: Name[]): Promise<boolean> {
@@ -29,63 +40,81 @@ async function lastExists(targets: Name[]): Promise<boolean> {
   return last !== undefined && (await fetchRelease(nameOf(last))).version !== NO_VERSION;
 }
 
-export function RemoveDialog({ targets: given, ...dialog }: Props) {
+/** What both dialogs ask: a note, whether to propose, and the override of a rule. */
+function useFields(targets: Props['targets'], isUndo: boolean) {
   const t = useMessages(messages);
-  const common = useMessages(commonMessages);
+  const rules = useRules(targets, isUndo);
+  const choice = useProposalChoice(
+    rules,
+    targets.some(({ may }) => !may.write),
+  );
+  const [note, setNote] = useState('');
+  const { asProposal } = choice;
+  return {
+    asProposal,
+    note: note.trim() || undefined,
+    sendable: (calls: ApiCall[]) => (asProposal && targets.length > MOST_PROPOSALS ? [] : rules.sendable(calls)),
+    fields: (
+      <>
+        <NamedList names={targets} detail={reach} />
+        <RolloutNotice name={targets} concerned={{ formal: true, asProposal }} />
+        <p>{isUndo ? t.restoreText : t.removeText}</p>
+        <TextField label={t.note} maxLength={1_000} value={note} onChange={setNote} autoFocus />
+        <ProposalField choice={choice} count={targets.length} />
+        <RuleFields rules={rules} />
+      </>
+    ),
+  };
+}
+
+export function RemoveDialog({ targets: given, ...dialog }: Props) {
+  const [t, common, proposals] = [useMessages(messages), useMessages(commonMessages), useMessages(proposalMessages)];
   const [targets] = useState(given);
-  const proposals = useMessages(proposalMessages);
-  const requirements = useRequirements(targets[0] && nameOf(targets[0])).data;
-  const [wish, setWish] = useState<boolean>();
-  const asProposal = wish ?? Boolean(requirements?.mayPropose && (requirements.review || requirements.rollout));
-  const [typedNote, setNote] = useState('');
-  const note = typedNote.trim() || undefined;
+  const { asProposal, note, sendable, fields } = useFields(targets, false);
+  const calls = targets.map((target) =>
+    asProposal
+      ? call('POST', 'proposal', { query: nameOf(target), body: { remove: true, baseVersion: target.version, note } })
+      : call('DELETE', 'configuration', { query: { ...nameOf(target), baseVersion: target.version, note } }),
+  );
   return (
-    <ActionDialog<unknown>
+    <ActionDialog
       {...dialog}
       title={t.removeTitle(targets.length)}
-      calls={targets.map((target) =>
-        asProposal
-          ? call('POST', 'proposal', {
-              query: nameOf(target),
-              body: { remove: true, baseVersion: target.version, note },
-            })
-          : call('DELETE', 'configuration', { query: { ...nameOf(target), baseVersion: target.version, note } }),
-      )}
+      calls={sendable(calls)}
       verify={asProposal ? undefined : async () => !(await lastExists(targets))}
       typedCount={targets.length}
       confirm={asProposal ? proposals.propose : common.remove}
       danger
       done={asProposal ? proposals.opened : t.removed(targets.length)}
     >
-      <NamedList names={targets} detail={reach} />
-      <p>{t.removeText}</p>
-      <TextField label={t.note} maxLength={1_000} value={typedNote} onChange={setNote} autoFocus />
-      {requirements?.mayPropose && <Checkbox label={proposals.asProposal} value={asProposal} onChange={setWish} />}
+      {fields}
     </ActionDialog>
   );
 }
 
 export function RestoreDialog({ targets, ...dialog }: Props) {
-  const t = useMessages(messages);
-  const [typedNote, setNote] = useState('');
-  const note = typedNote.trim() || undefined;
+  const [t, proposals] = [useMessages(messages), useMessages(proposalMessages)];
+  const { asProposal, note, sendable, fields } = useFields(targets, true);
+  const contents = useQueries({
+    queries: targets.slice(0, asProposal ? MOST_PROPOSALS : 0).map((each) => versionQuery(nameOf(each), each.version)),
+  });
+  const calls = targets.flatMap((target, index): ApiCall[] => {
+    const former = contents[index]?.data;
+    if (asProposal) return former ? [proposalOf({ ...target, ...former }, NO_VERSION, note)] : [];
+    const body = { version: target.version, baseVersion: NO_VERSION, note };
+    return [call('POST', 'configuration/restore', { query: nameOf(target), body })];
+  });
   return (
     <ActionDialog
       {...dialog}
       title={t.restoreTitle(targets.length)}
-      calls={targets.map((target) =>
-        call('POST', 'configuration/restore', {
-          query: nameOf(target),
-          body: { version: target.version, baseVersion: NO_VERSION, note },
-        }),
-      )}
-      verify={() => lastExists(targets)}
-      confirm={t.restore}
-      done={t.restored(targets.length)}
+      calls={calls.length === targets.length ? sendable(calls) : []}
+      verify={asProposal ? undefined : () => lastExists(targets)}
+      confirm={asProposal ? proposals.propose : t.restore}
+      done={asProposal ? proposals.opened : t.restored(targets.length)}
     >
-      <NamedList names={targets} detail={reach} />
-      <p>{t.restoreText}</p>
-      <TextField label={t.note} maxLength={1_000} value={typedNote} onChange={setNote} autoFocus />
+      {fields}
+      <ErrorNotice error={contents.find(({ error }) => error)?.error} />
     </ActionDialog>
   );
 }

@@ -1,7 +1,12 @@
 // An import or a clone: first a dry run that shows what would happen, then the report of what has.
+
 import { type ReactNode, useMemo, useState } from 'react';
-import type { ApiCall, Schema } from '@/api/client';
-import { usePreview } from '@/api/preview';
+import type { Schema } from '@/api/client';
+import { ManagedBadge } from '@/features/configuration/Managed';
+import { Reach } from '@/features/configuration/review/Reach';
+import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
+import { ProposalField, RuleFields } from '@/features/configuration/review/RuleFields';
+import { proposalMessages } from '@/features/proposals/messages';
 import { formatNumber, language, useMessages } from '@/i18n/messages';
 import { translated } from '@/i18n/node-texts';
 import { visible } from '@/text/visible';
@@ -9,17 +14,18 @@ import { ActionDialog } from '@/ui/ActionDialog';
 import { StateBadge, type Tone } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { Dialog } from '@/ui/Dialog';
-import { choicesOf, Segmented } from '@/ui/fields';
+import { choicesOf, Segmented, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, Empty, ErrorNotice, Skeleton } from '@/ui/states';
 import { Table } from '@/ui/Table';
 import { messages } from './messages';
+import { type TransferOptions, type TransferSource, useTransfer } from './use-transfer';
 
 type Report = Schema['TransferReport'];
 type Outcome = Schema['TransferOutcome'];
-export type TransferOptions = { policy: 'skip' | 'overwrite'; dryRun: boolean };
+type Item = Schema['TransferredItem'];
 
 /** In the order in which the user must know them. */
 const TONES: Record<Outcome, Tone> = {
@@ -30,27 +36,23 @@ const TONES: Record<Outcome, Tone> = {
   unchanged: 'neutral',
 };
 const OUTCOMES = Object.keys(TONES) as Outcome[];
-const PAUSE_MS = 200;
+/** For more configurations, nobody asks all members for the listeners of each. */
+const MOST_WITH_LISTENERS = 20;
 
-interface Props {
+interface Props extends TransferSource {
   title: string;
   verb: string;
-  /** The one that gets the configurations. */
-  namespace: string;
-  /** Must stay the same function while the input does. */
-  requestOf: (options: TransferOptions) => ApiCall<Report> | undefined;
   onClose: () => void;
   children: ReactNode;
 }
 
-export function TransferDialog({ title, verb, namespace, requestOf, onClose, children }: Props) {
-  const t = useMessages(messages);
+export function TransferDialog({ title, verb, onClose, children, ...source }: Props) {
+  const [t, proposals] = [useMessages(messages), useMessages(proposalMessages)];
   const [policy, setPolicy] = useState<TransferOptions['policy']>('skip');
   const [report, setReport] = useState<Report>();
-  const preview = usePreview(
-    useMemo(() => requestOf({ policy, dryRun: true }), [requestOf, policy]),
-    PAUSE_MS,
-  );
+  const [note, setNote] = useState('');
+  const { rules, choice, preview, writes, calls } = useTransfer(source, policy, note.trim() || undefined);
+  const [{ namespace }, { asProposal }] = [source, choice];
   if (report) {
     return (
       <Dialog
@@ -68,18 +70,26 @@ export function TransferDialog({ title, verb, namespace, requestOf, onClose, chi
       </Dialog>
     );
   }
-  const planned = preview.pending ? undefined : preview.data;
-  const writes = planned?.items.filter(({ outcome }) => outcome === 'created' || outcome === 'overwritten') ?? [];
-  const request = requestOf({ policy, dryRun: false });
+  const action = asProposal ? proposals.propose : verb;
+  const listeners = ({ group, name, outcome }: Item) =>
+    outcome === 'overwritten' &&
+    writes.length > 0 &&
+    writes.length <= MOST_WITH_LISTENERS && (
+      <p>
+        <Reach isUnread name={{ namespace, group, name }} concerned={{ formal: true }} />{' '}
+        <ManagedBadge name={{ namespace, group, name }} />
+      </p>
+    );
   return (
     <ActionDialog
       title={title}
       namespace={namespace}
       size="wide"
-      calls={request && writes.length > 0 ? [request] : []}
-      confirm={writes.length > 0 ? t.confirmWith(verb, writes.length) : verb}
-      danger={writes.some(({ outcome }) => outcome === 'overwritten')}
-      onDone={([answer]) => setReport(answer)}
+      calls={calls}
+      done={asProposal ? proposals.opened : undefined}
+      confirm={writes.length > 0 && !asProposal ? t.confirmWith(verb, writes.length) : action}
+      danger={!asProposal && writes.some(({ outcome }) => outcome === 'overwritten')}
+      onDone={([answer]) => (answer && 'items' in answer ? setReport(answer) : onClose())}
       onClose={onClose}
     >
       <div className="transfer-fields">
@@ -87,18 +97,28 @@ export function TransferDialog({ title, verb, namespace, requestOf, onClose, chi
         <Segmented label={t.policy} choices={choicesOf(t.policies)} value={policy} onChange={setPolicy} />
       </div>
       <ErrorNotice error={preview.error} onRetry={preview.retry} />
+      {writes.length > 0 && <RolloutNotice name={writes} concerned={{ formal: true, asProposal }} />}
       {preview.data ? (
         <div aria-busy={preview.pending} className="stack">
-          <ReportView report={preview.data} />
+          <ReportView report={preview.data} detail={listeners} />
         </div>
       ) : (
         preview.pending && <Skeleton />
       )}
+      <ProposalField choice={choice} count={writes.length} />
+      {asProposal && <TextField label={t.note} maxLength={1_000} value={note} onChange={setNote} />}
+      <RuleFields rules={rules} />
     </ActionDialog>
   );
 }
 
-function ReportView({ report: { items, unrecognized, dryRun } }: { report: Report }) {
+function ReportView({
+  report: { items, unrecognized, dryRun },
+  detail,
+}: {
+  report: Report;
+  detail?: (item: Item) => ReactNode;
+}) {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
   const chosen = language.use();
@@ -137,6 +157,7 @@ function ReportView({ report: { items, unrecognized, dryRun } }: { report: Repor
                 cell: (row) => (
                   <>
                     <SafeText limit={300}>{row.name}</SafeText>
+                    {detail?.(row)}
                     {row.reason && (
                       <p className="field-error">
                         <SafeText limit={500}>{translated(row.reason, chosen) ?? row.reason}</SafeText>

@@ -83,7 +83,7 @@ export function useColumns({ query, view, sorting }: Filters, onRestore: (row: R
       width: 96,
       align: 'end',
       cell: (row) => (
-        <Button small needs={needs.write(row.may, row.namespace)} onPress={() => onRestore(row)}>
+        <Button small needs={needs.propose(row.may, row.namespace)} onPress={() => onRestore(row)}>
           {t.restore}
         </Button>
       ),
@@ -180,7 +180,9 @@ function Hit({ row, wanted }: { row: Row; wanted: string }) {
 }
 
 function Marked({ text, wanted }: { text: string; wanted: string }) {
-  const parts = text.trim().split(new RegExp(`(${wanted.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'iu'));
+  // The line of a nested key has only the last part of its path.
+  const word = text.toLowerCase().includes(wanted.toLowerCase()) ? wanted : wanted.split('.').at(-1) || wanted;
+  const parts = text.trim().split(new RegExp(`(${word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'iu'));
   return parts.map((part, index) => {
     const Wrapper = index % 2 === 1 ? 'mark' : 'span';
     return (

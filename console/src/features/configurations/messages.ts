@@ -94,6 +94,7 @@ export const messages = defineMessages({
     unrecognized: (count: number) => `${plural(count, 'entry', 'entries')} of the file cannot be imported:`,
     nothingInFile: 'The file has no configurations',
     confirmWith: (verb: string, count: number) => `${verb} ${configurations(count)}`,
+    notProposable: 'An encrypted or blank content cannot be proposed.',
   },
   zh: {
     title: '配置列表',
@@ -170,5 +171,6 @@ export const messages = defineMessages({
     unrecognized: (count) => `文件中有 ${formatNumber(count)} 项无法导入：`,
     nothingInFile: '文件中没有配置',
     confirmWith: (verb, count) => `${verb} ${formatNumber(count)} 个配置`,
+    notProposable: '加密或空白的内容不能提交变更申请。',
   },
 });

@@ -30,6 +30,12 @@ export const whyMessages = defineMessages({
     fetched: 'Fetched shortly before its failure:',
     grayRelease: 'gray release or rollout',
     version: (version: string) => `version ${version}`,
+    failedAfter: (count: number, isCut: boolean, time: string, change: string) =>
+      `${isCut ? 'At least ' : ''}${plural(count, 'instance')} failed within ${time} of fetching ${change}.`,
+    versionOf: (version: string, name: string) => `version ${version} of ${name}`,
+    grayOf: (name: string) => `a gray release or rollout of ${name}`,
+    showChange: 'Show the change',
+    isReplaced: 'That content is no longer published.',
     calledAnyway: 'Clients call it all the same.',
     threshold: (threshold: number) =>
       `The protection threshold ${threshold} is reached, so clients call unhealthy instances too.`,
@@ -70,6 +76,12 @@ export const whyMessages = defineMessages({
     fetched: '故障前不久获取了配置：',
     grayRelease: '灰度或分批发布',
     version: (version) => `版本 ${version}`,
+    failedAfter: (count, isCut, time, change) =>
+      `${isCut ? '至少 ' : ''}${formatNumber(count)} 个实例在获取 ${change}后 ${time}内发生故障。`,
+    versionOf: (version, name) => `${name} 的版本 ${version} `,
+    grayOf: (name) => `${name} 的灰度或分批发布内容`,
+    showChange: '查看变更',
+    isReplaced: '该内容已被替换。',
     calledAnyway: '客户端仍会调用它。',
     threshold: (threshold) => `已触发保护阈值 ${threshold}，客户端也会调用不健康的实例。`,
     otherClusters: (count, asked, present) =>

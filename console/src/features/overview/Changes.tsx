@@ -22,7 +22,8 @@ const SHOWN_AT_FIRST = 5;
 export function Changes() {
   const t = useMessages(overviewMessages);
   const [ofRollouts, ofProposals] = [useMessages(rolloutMessages), useMessages(proposalMessages)];
-  const rollouts = useRollouts().data?.filter((rollout) => isActive(rollout) || toneOf(rollout) === 'bad') ?? [];
+  const rollouts =
+    useRollouts().data?.filter((rollout) => isActive(rollout) || ['bad', 'warning'].includes(toneOf(rollout))) ?? [];
   const proposals = useProposals().data ?? [];
   return (
     <>

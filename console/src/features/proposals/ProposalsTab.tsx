@@ -1,4 +1,5 @@
 // The open and the closed proposals for a configuration, each with its differences from the version that its author saw.
+
 import { Check, GitMerge, GitPullRequest, Pencil, X } from 'lucide-react';
 import { useState } from 'react';
 import { hasStatus, type Schema } from '@/api/client';
@@ -7,6 +8,7 @@ import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
 import { messages } from '@/features/configuration/messages';
 import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
 import { useConfigurationParams } from '@/features/configuration/url';
 import type { Workbench } from '@/features/configuration/use-workbench';
 import { typedPlan } from '@/features/rollouts/plan';
@@ -17,7 +19,7 @@ import { SelectField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, Empty, Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
-import { ApprovalReview, Effects, EndingDialog } from './dialogs';
+import { ApprovalReview, concernedBy, Effects, EndingDialog } from './dialogs';
 import { proposalMessages } from './messages';
 import { type FullProposal, type Proposal, proposedAttributes, useProposalContent, useProposals } from './proposal';
 
@@ -140,10 +142,14 @@ function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
       {closed && <Outcome end={closed} />}
       {outdated && !closed && <Banner tone="warning">{t.outdatedText}</Banner>}
       {offersDraft(bench, listed) && hasChanges(bench.editing.draft) && <Banner tone="info">{t.hasDraft}</Banner>}
+      {!closed && !outdated && (
+        <RolloutNotice name={bench.name} concerned={{ ...concernedBy(proposal), asProposal: true }} />
+      )}
       {!closed && <Effects bench={bench} proposal={proposal} />}
       <DiffView
+        name={bench.name}
         format={proposal.type ?? bench.format}
-        before={{ label: isGone ? t.baseIsGone : baseLabel, content: base.content }}
+        before={{ label: isGone ? t.baseIsGone : baseLabel, content: base.content, format: base.type }}
         after={{ label: t.numbered(proposal.id), content: proposal.content ?? '' }}
       />
     </>

@@ -5,6 +5,7 @@ import { call } from '@/api/client';
 import { isPublished, NO_VERSION, type Release } from '@/features/configuration/data';
 import { messages } from '@/features/configuration/messages';
 import { AttributeChanges } from '@/features/configuration/review/AttributeChanges';
+import type { Concerned } from '@/features/configuration/review/audience';
 import { ReviewDialog, usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
 import { isRollingOut } from '@/features/configuration/review/use-procedure';
 import { useConfigurationParams } from '@/features/configuration/url';
@@ -24,6 +25,10 @@ import { type FullProposal, fetchProposals, proposedAttributes, queryOf } from '
 interface Props {
   bench: Workbench;
   proposal: FullProposal;
+}
+
+export function concernedBy({ remove, rollout }: FullProposal): Concerned {
+  return { formal: true, removal: remove, inSteps: Boolean(rollout) };
 }
 
 /** What an approval does beside changing the content. */
@@ -61,8 +66,9 @@ export function ApprovalReview(props: Props & { base: Release; onMerge: () => vo
     <ReviewDialog
       title={t.approveTitle(name.name, proposal.author)}
       name={name}
-      format={proposal.remove ? 'text' : (proposal.type ?? bench.attributes.type)}
-      before={{ label: publishedLabel(base.version), content: base.content }}
+      format={proposal.type ?? bench.attributes.type}
+      concerned={concernedBy(proposal)}
+      before={{ label: publishedLabel(base.version), content: base.content, format: base.type }}
       after={{ label: t.numbered(proposal.id), content }}
       note={[remark, setRemark]}
       request={call('POST', 'proposal/approve', {

@@ -39,6 +39,8 @@ export const proposalMessages = defineMessages({
     endings: { reject: 'Reject', withdraw: 'Withdraw' },
     endingText: 'Nothing is published. The proposal stays here for 7 days, and can be revised.',
     ended: { reject: 'The proposal is rejected', withdraw: 'The proposal is withdrawn' },
+    tooMany: (most: number) => `You can have at most ${most} open proposals. Choose fewer configurations.`,
+    eachOwn: 'Each configuration gets a proposal of its own. Nothing changes before another user approves.',
   },
   zh: {
     proposal: '变更申请',
@@ -70,5 +72,7 @@ export const proposalMessages = defineMessages({
     endings: { reject: '驳回', withdraw: '撤销' },
     endingText: '不会发布任何内容。申请将在此保留 7 天，可修改后重新提交。',
     ended: { reject: '申请已驳回', withdraw: '申请已撤销' },
+    tooMany: (most) => `每人最多有 ${most} 个待审批的申请，请少选一些配置。`,
+    eachOwn: '每个配置各生成一个变更申请，经另一位用户批准后才会生效。',
   },
 });

@@ -1,12 +1,15 @@
 // The buttons of a rollout, and their dialogs.
-import { useQuery } from '@tanstack/react-query';
+
 import { ArrowUpToLine, FileDiff, Pause, Pencil, Play, Undo2, X } from 'lucide-react';
 import { useState } from 'react';
-import { call, send } from '@/api/client';
-import { type Name, NO_RELEASE, NO_VERSION, useVersion } from '@/features/configuration/data';
+import { call } from '@/api/client';
+import { NO_RELEASE, NO_VERSION, useVersion } from '@/features/configuration/data';
 import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
+import { Reach } from '@/features/configuration/review/Reach';
 import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { RuleFields } from '@/features/configuration/review/RuleFields';
+import { useRules } from '@/features/configuration/review/use-rules';
 import { useConfigurationParams } from '@/features/configuration/url';
 import type { Workbench } from '@/features/configuration/use-workbench';
 import { useMessages } from '@/i18n/messages';
@@ -18,7 +21,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Loaded } from '@/ui/states';
 import { rolloutMessages } from './messages';
 import { typedPlan } from './plan';
-import { isActive, isGray, type Rollout } from './rollout';
+import { isActive, isGray, type Rollout, useRolloutContent } from './rollout';
 
 const ICONS = { pause: Pause, resume: Play, abort: Undo2, promote: ArrowUpToLine, dismiss: X };
 
@@ -59,11 +62,11 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           <Changes bench={bench} rollout={rollout} />
         </Dialog>
       )}
-      {chosen && chosen !== 'changes' && (
+      {chosen === 'promote' && <Promotion bench={bench} rollout={rollout} onClose={close} />}
+      {chosen && chosen !== 'changes' && chosen !== 'promote' && (
         <ActionDialog<unknown>
           title={visible(`${t.actions[chosen]} · ${query.name}`)}
           namespace={query.namespace}
-          size={chosen === 'promote' ? 'full' : 'normal'}
           calls={[
             chosen === 'dismiss'
               ? call('DELETE', 'rollout', { query })
@@ -74,19 +77,32 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           onClose={close}
         >
           <p>{t.effects[chosen]}</p>
-          {chosen === 'promote' && isGray(rollout) && <Changes bench={bench} rollout={rollout} />}
         </ActionDialog>
       )}
     </div>
   );
 }
 
-function useContent(name: Name, rollout: Rollout) {
-  return useQuery({
-    queryKey: ['rollout/content', name, rollout.id],
-    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query: name }), signal),
-    staleTime: 'static',
-  });
+/** A rule may forbid skipping steps. */
+function Promotion({ bench, rollout, onClose }: { bench: Workbench; rollout: Rollout; onClose: () => void }) {
+  const t = useMessages(rolloutMessages);
+  const { name } = bench;
+  const rules = useRules([name]);
+  return (
+    <ActionDialog
+      title={visible(`${t.actions.promote} · ${name.name}`)}
+      namespace={name.namespace}
+      size="full"
+      calls={rules.sendable([call('PUT', 'rollout', { query: name, body: { id: rollout.id, action: 'promote' } })])}
+      confirm={t.actions.promote}
+      onClose={onClose}
+    >
+      <p>{t.effects.promote}</p>
+      <Reach name={name} concerned={{ formal: true }} />
+      {isGray(rollout) && <Changes bench={bench} rollout={rollout} />}
+      <RuleFields rules={rules} />
+    </ActionDialog>
+  );
 }
 
 /** Makes the content the draft. If the configuration has changed since, it is merged like any overtaken draft. */
@@ -95,7 +111,7 @@ function Revise({ bench, rollout }: { bench: Workbench; rollout: Rollout }) {
   const [, setParams] = useConfigurationParams();
   const { baseVersion } = rollout;
   const current = bench.configuration ?? NO_RELEASE;
-  const content = useContent(bench.name, rollout).data?.content;
+  const content = useRolloutContent(rollout).data?.content;
   const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
   const revise = () => {
     // Without its base, a merge asks about all lines that differ.
@@ -117,11 +133,12 @@ function Changes({ bench: { name, configuration, format }, rollout }: { bench: W
   const t = useMessages(rolloutMessages);
   const publishedLabel = usePublishedLabel();
   const { version, content } = configuration ?? NO_RELEASE;
-  const query = useContent(name, rollout);
+  const query = useRolloutContent(rollout);
   return (
     <Loaded query={query}>
       {(found) => (
         <DiffView
+          name={name}
           format={format}
           before={{ label: publishedLabel(version), content }}
           after={{ label: t.newContent, content: found.content }}

@@ -126,7 +126,15 @@ export const rolloutMessages = defineMessages({
     },
     ownsGray: 'A rollout holds the gray release',
     show: 'Show the rollout',
-    endedByPublication: 'A rollout is under way. A publication for everybody ends it.',
+    named: (id: string, name: string, author: string, step: string) => `rollout ${id} of ${name} (${author}, ${step})`,
+    fates: {
+      ends: (rollout: string) => `This ends ${rollout}, and discards its content.`,
+      endsOnApproval: (rollout: string) => `An approval during ${rollout} ends that, and discards its content.`,
+      blocks: (rollout: string) => `This cannot start before ${rollout} has ended.`,
+    },
+    havingIt: (count: number) => `${plural(count, 'listener')} ${count === 1 ? 'has' : 'have'} it now.`,
+    theyGet: 'For them, these keys change:',
+    unknown: 'The rollouts cannot be read, so this change may end one.',
   },
   zh: {
     rollout: '分批发布',
@@ -240,6 +248,14 @@ export const rolloutMessages = defineMessages({
     },
     ownsGray: '灰度版本由分批发布管理',
     show: '查看分批发布',
-    endedByPublication: '分批发布正在进行，全量发布会将其结束。',
+    named: (id, name, author, step) => `${name} 的分批发布 ${id}（${author}，${step}）`,
+    fates: {
+      ends: (rollout) => `此操作将结束 ${rollout}，并丢弃其内容。`,
+      endsOnApproval: (rollout) => `若在 ${rollout}期间获批，将结束该发布并丢弃其内容。`,
+      blocks: (rollout) => `${rollout}结束之前，此变更无法开始。`,
+    },
+    havingIt: (count) => `目前有 ${formatNumber(count)} 个监听者使用该内容。`,
+    theyGet: '它们的以下键将改变：',
+    unknown: '无法读取分批发布的状态，此变更可能会结束正在进行的发布。',
   },
 });

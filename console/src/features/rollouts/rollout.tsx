@@ -2,10 +2,11 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { CirclePause, Footprints } from 'lucide-react';
-import { call, type Schema } from '@/api/client';
+import { call, type Schema, send } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
 import { useMessages } from '@/i18n/messages';
 import { StateBadge, type Tone } from '@/ui/Badge';
+import { nameKey, nameOf } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { rolloutMessages } from './messages';
 
@@ -18,7 +19,7 @@ const BADGES = {
   promoted: { tone: 'good' },
   withdrawn: { tone: 'bad' },
   aborted: { tone: 'neutral' },
-  superseded: { tone: 'neutral' },
+  superseded: { tone: 'warning' },
 } as const;
 
 export const fetchRollouts = (namespace?: string) => fetchAll(call('GET', 'rollouts', { query: { namespace } }));
@@ -28,6 +29,10 @@ export const isGray = (rollout: Rollout | undefined) => rollout?.state === 'runn
 
 export const isActive = (rollout: Rollout) => isGray(rollout) || rollout.state === 'watching';
 
+export function openRolloutOf(name: Schema['Name'], all: Rollout[] | undefined): Rollout | undefined {
+  return all?.find((each) => isGray(each) && nameKey(each) === nameKey(name));
+}
+
 export function useRollouts(namespace?: string) {
   return useQuery({
     queryKey: ['rollouts', namespace],
@@ -35,6 +40,15 @@ export function useRollouts(namespace?: string) {
     meta: { live: ({ kind }) => kind.startsWith('rollout') },
     // Counts change without an event.
     refetchInterval: ({ state }) => (state.data?.some(isActive) ? 3_000 : false),
+  });
+}
+
+export function useRolloutContent(rollout: Rollout) {
+  const query = nameOf(rollout);
+  return useQuery({
+    queryKey: ['rollout/content', query, rollout.id],
+    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query }), signal),
+    staleTime: 'static',
   });
 }
 

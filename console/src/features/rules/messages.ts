@@ -42,6 +42,7 @@ export const ruleMessages = defineMessages({
     override: 'Override in an emergency',
     overrideReason: 'Reason for the override',
     overrideHint: 'It is shown in the audit log and the timeline.',
+    mayHold: 'A rule may refuse some of these changes.',
   },
   zh: {
     title: '发布规则',
@@ -77,5 +78,6 @@ export const ruleMessages = defineMessages({
     override: '紧急跳过规则',
     overrideReason: '跳过规则的原因',
     overrideHint: '将显示在审计日志和时间线中。',
+    mayHold: '规则可能会拒绝其中部分变更。',
   },
 });

@@ -24,9 +24,20 @@ export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Pr
   const shown = conflicts.slice(0, MOST_SHOWN);
   const further = conflicts.length - shown.length;
   const isDecided = choices.size === shown.length + Math.sign(further);
-  const choice = (key: Conflict | 'further', title: string) => (
+  const choice = (key: Conflict | 'further', title: string, path?: string) => (
     <div className="section-header">
-      <h3>{title}</h3>
+      <h3>
+        {title}
+        {path && (
+          <>
+            {' '}
+            ·{' '}
+            <SafeText mono limit={120}>
+              {path}
+            </SafeText>
+          </>
+        )}
+      </h3>
       <Segmented<Resolution | ''>
         inline
         label={title}
@@ -57,7 +68,7 @@ export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Pr
       <p className="muted">{t.conflictsText}</p>
       {shown.map((conflict, index) => (
         <div key={index} className="section">
-          {choice(conflict, t.atLine(conflict.line))}
+          {choice(conflict, t.atLine(conflict.line), conflict.key)}
           <dl className="conflict">
             {(['base', 'theirs', 'mine'] as const).map((side) => (
               <div key={side} data-kept={side !== 'base' && [side, 'both'].includes(choices.get(conflict) ?? '')}>

@@ -1,4 +1,5 @@
 // What an author must know about the draft at once: another publication, or that the draft is at risk.
+
 import { useState } from 'react';
 import { useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
@@ -10,6 +11,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { type Format, type Name, NO_VERSION, type Release } from '../data';
 import { DiffView } from '../editor/DiffView';
+import { keyMessages } from '../keys/messages';
 import { messages } from '../messages';
 import type { DraftState } from './use-draft';
 import type { Merge } from './use-merge';
@@ -18,6 +20,14 @@ export function useNewerText(): (newer: Release) => string {
   const t = useMessages(messages);
   return ({ author, version }) =>
     version === NO_VERSION ? t.removedMeanwhile : t.publishedMeanwhile(author ?? t.anonymous, version);
+}
+
+export function MergedNotice({ merge: { merged } }: { merge: Merge }) {
+  const [t, { obstacles }] = [useMessages(messages), useMessages(keyMessages)];
+  if (!merged) return null;
+  const { version, obstacle } = merged;
+  const reason = obstacle && (obstacle === 'format' ? t.unmergedFormat : obstacles[obstacle]);
+  return <Banner tone="info">{reason ? t.mergedByLine(version, reason) : t.merged(version)}</Banner>;
 }
 
 interface Props {
@@ -65,6 +75,7 @@ export function DraftNotices({ name, format, editing, merge: { newer, start }, o
           onClose={() => setShowsTheirs(false)}
         >
           <DiffView
+            name={name}
             format={format}
             before={{ label: t.version(draft.baseVersion), content: draft.base }}
             after={{ label: t.version(newer.version), content: newer.content }}

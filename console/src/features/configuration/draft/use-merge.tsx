@@ -1,7 +1,7 @@
 // Brings a draft up to what another author has published.
 import { type ReactNode, useState } from 'react';
-import { NO_VERSION, type Release } from '../data';
-import { type Conflict, conflictsOf, type MergePart, merge, type Resolution, resolve } from '../text/merge';
+import { type Format, NO_VERSION, type Release } from '../data';
+import { type Conflict, conflictsOf, type MergeResult, merge, type Resolution, resolve } from '../text/merge';
 import { ConflictDialog } from './ConflictDialog';
 import type { DraftState } from './use-draft';
 
@@ -9,7 +9,7 @@ export interface Merge {
   /** What was published after the draft began. */
   newer: Release | undefined;
   /** The version with which the draft was merged. */
-  mergedWith: string | undefined;
+  merged: { version: string; obstacle: MergeResult['obstacle'] } | undefined;
   start(): void;
   /** Asks about conflicts, while there are any. */
   dialog: ReactNode;
@@ -17,17 +17,18 @@ export interface Merge {
 
 export function useMerge(
   namespace: string,
+  format: Format,
   editing: DraftState,
   current: Release | undefined,
   onCancel: () => void,
 ): Merge {
-  const [open, setOpen] = useState<{ parts: MergePart[]; theirs: Release }>();
-  const [merged, setMerged] = useState<string>();
+  const [open, setOpen] = useState<MergeResult & { theirs: Release }>();
+  const [merged, setMerged] = useState<Merge['merged']>();
   const { draft } = editing;
   const newer = draft && draft.baseVersion !== current?.version ? current : undefined;
-  const finish = (parts: MergePart[], theirs: Release, choose: (conflict: Conflict) => Resolution) => {
+  const finish = ({ parts, obstacle }: MergeResult, theirs: Release, choose: (conflict: Conflict) => Resolution) => {
     editing.rebase(theirs, resolve(parts, theirs.content, choose));
-    setMerged(theirs.version);
+    setMerged({ version: theirs.version, obstacle });
     setOpen(undefined);
   };
   const start = () => {
@@ -35,9 +36,9 @@ export function useMerge(
     if (!mine || !current || mine.baseVersion === current.version) return;
     // A removal is no edit of lines: the draft stays whole.
     if (current.version === NO_VERSION) return editing.rebase(current, mine.content);
-    const parts = merge(mine.base, mine.content, current.content);
-    if (conflictsOf(parts).length > 0) setOpen({ parts, theirs: current });
-    else finish(parts, current, () => 'mine');
+    const result = merge(mine.base, mine.content, current.content, mine.attributes.type ?? format);
+    if (conflictsOf(result.parts).length > 0) setOpen({ ...result, theirs: current });
+    else finish(result, current, () => 'mine');
   };
   const cancel = () => {
     setOpen(undefined);
@@ -45,13 +46,13 @@ export function useMerge(
   };
   return {
     newer,
-    mergedWith: merged === draft?.baseVersion ? merged : undefined,
+    merged: merged?.version === draft?.baseVersion ? merged : undefined,
     start,
     dialog: open && (
       <ConflictDialog
         namespace={namespace}
         conflicts={conflictsOf(open.parts)}
-        onResolved={(choose) => finish(open.parts, open.theirs, choose)}
+        onResolved={(choose) => finish(open, open.theirs, choose)}
         onClose={cancel}
       />
     ),

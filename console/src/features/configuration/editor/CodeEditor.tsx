@@ -1,23 +1,50 @@
 // Shows a content, and lets the user edit it. What it gives back has the bytes of the original on all untouched lines.
+
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
-import { bracketMatching } from '@codemirror/language';
+import { bracketMatching, foldGutter, foldKeymap } from '@codemirror/language';
 import { lintGutter, setDiagnostics } from '@codemirror/lint';
-import { search, searchKeymap } from '@codemirror/search';
-import { Compartment, EditorState, type Extension, type Text } from '@codemirror/state';
-import { EditorView, highlightActiveLine, highlightActiveLineGutter, keymap } from '@codemirror/view';
-import { type Ref, useEffect, useEffectEvent, useImperativeHandle, useLayoutEffect, useRef, useState } from 'react';
+import { openSearchPanel, search, searchKeymap } from '@codemirror/search';
+import { Compartment, EditorState, type Extension } from '@codemirror/state';
+import {
+  EditorView,
+  type EditorViewConfig,
+  highlightActiveLine,
+  highlightActiveLineGutter,
+  keymap,
+  type ViewUpdate,
+} from '@codemirror/view';
+import {
+  type Ref,
+  type RefObject,
+  useEffect,
+  useEffectEvent,
+  useImperativeHandle,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
 import type { Format } from '../data';
 import { messages } from '../messages';
 import { plainText, withBytesOf } from '../text/bytes';
+import { pathAtCursor } from './cursor-path';
 import { BASICS, labelled, languageOf, READ_ONLY } from './extensions';
 
 export interface EditorHandle {
   goTo(line: number, column?: number): void;
   /** At the cursor, or in place of the selection. */
   insert(text: string): void;
+  find(): void;
+}
+
+/** What the editor keeps while another tab is shown: text, cursor, folds, undo history and scroll position. */
+export interface EditorMemory extends Pick<EditorViewConfig, 'state' | 'scrollTo'> {
+  shown?: string | number;
+  /** The content whose bytes untouched lines have. */
+  original?: string;
+  line?: number;
 }
 
 interface Props {
@@ -31,6 +58,9 @@ interface Props {
   line: number | undefined;
   /** `read` makes the content, which takes a while for a long one. */
   onEdit: (read: () => string) => void;
+  /** Gets the key path at the cursor. */
+  onPath: (path: string) => void;
+  memory: EditorMemory;
   ref: Ref<EditorHandle>;
 }
 
@@ -50,55 +80,73 @@ const TOOLS: Extension = [
   TYPING_OVER,
   history(),
   lintGutter(),
+  foldGutter(),
   bracketMatching(),
   highlightActiveLine(),
   highlightActiveLineGutter(),
   search({ top: true }),
-  keymap.of([...searchKeymap, ...defaultKeymap, ...historyKeymap]),
+  keymap.of([...searchKeymap, ...foldKeymap, ...defaultKeymap, ...historyKeymap]),
   settings.of([]),
 ];
 
-export function CodeEditor({ content, generation, format, readOnly, mistake, line, onEdit, ref }: Props) {
-  const t = useMessages(messages);
-  const host = useRef<HTMLDivElement>(null);
+/** The view, with the text of `content` whenever `shown` changes. */
+function useView(host: RefObject<HTMLElement | null>, memory: EditorMemory, content: string, shown: string | number) {
   const [view, setView] = useState<EditorView>();
-  const original = useRef(content);
-  const edited = useEffectEvent((doc: Text) => {
-    const bytes = original.current;
-    onEdit(() => withBytesOf(bytes, doc.toString()));
-  });
-  const show = useEffectEvent((target: EditorView, isNew: boolean) => {
-    original.current = content;
+  const show = useEffectEvent((target: EditorView) => {
+    if (memory.shown === shown) return;
+    Object.assign(memory, { shown, original: content });
     const doc = plainText(content);
-    if (!isNew && target.state.doc.toString() === doc) return;
-    const listener = EditorView.updateListener.of((update) => update.docChanged && edited(update.state.doc));
+    if (target.state.doc.toString() === doc) return;
     const anchor = Math.min(target.state.selection.main.head, doc.length);
     // A new state has no history, so undo cannot take back the lines of another author.
-    target.setState(EditorState.create({ doc, selection: { anchor }, extensions: [TOOLS, listener] }));
+    target.setState(EditorState.create({ doc, selection: { anchor }, extensions: TOOLS }));
   });
   useLayoutEffect(() => {
-    const created = new EditorView({ parent: host.current ?? undefined, extensions: BASICS });
-    show(created, true);
+    const { state = EditorState.create({ extensions: TOOLS }), scrollTo } = memory;
+    const created = new EditorView({ parent: host.current ?? undefined, state, scrollTo });
     setView(created);
-    return () => created.destroy();
-  }, []);
-  const shown = readOnly ? content : generation;
+    return () => {
+      Object.assign(memory, { state: created.state, scrollTo: created.scrollSnapshot() });
+      created.destroy();
+    };
+  }, [host, memory]);
   useLayoutEffect(() => {
-    if (!view) return;
-    show(view, false);
+    if (view) show(view);
   }, [view, shown]);
+  return view;
+}
+
+export function CodeEditor(props: Props) {
+  const { content, generation, format, readOnly, mistake, line, memory, ref } = props;
+  const t = useMessages(messages);
+  const host = useRef<HTMLDivElement>(null);
+  const shown = readOnly ? content : generation;
+  const view = useView(host, memory, content, shown);
+  const updated = useEffectEvent(({ state, docChanged, transactions }: ViewUpdate) => {
+    const { original = '' } = memory;
+    if (docChanged) props.onEdit(() => withBytesOf(original, state.doc.toString()));
+    if (transactions.length > 0) props.onPath(pathAtCursor(state, format));
+  });
   // A new state needs its settings again.
   useLayoutEffect(() => {
     const mode = readOnly
       ? READ_ONLY
       : [keymap.of([indentWithTab]), EditorView.contentAttributes.of({ 'aria-description': t.editorKeys })];
+    const listener = EditorView.updateListener.of((update) => updated(update));
     view?.dispatch({
-      effects: settings.reconfigure([mode, languageOf(format, view.state.doc.length), labelled(t.content, t.phrases)]),
+      effects: settings.reconfigure([
+        mode,
+        listener,
+        languageOf(format, view.state.doc.length),
+        labelled(t.content, t.phrases),
+      ]),
     });
   }, [view, shown, readOnly, format, t]);
   useEffect(() => {
-    if (view && line) goTo(view, line);
-  }, [view, line]);
+    if (!view) return;
+    if (line && line !== memory.line) goTo(view, line);
+    memory.line = line;
+  }, [view, line, memory]);
   useEffect(() => {
     // The arrow keys of the tabs must be able to pass this tab.
     if (!readOnly && !document.activeElement?.closest('[role=tab], [role=dialog]')) view?.focus();
@@ -126,6 +174,7 @@ export function CodeEditor({ content, generation, format, readOnly, mistake, lin
     ref,
     () => ({
       goTo: (target, column) => view && goTo(view, target, column),
+      find: () => view && openSearchPanel(view),
       insert: (text) => view && insert(view, text),
     }),
     [view],

@@ -1,4 +1,5 @@
-// The differences between two contents: side by side, or in one column in a narrow window.
+// The differences between two contents: their keys, and their lines side by side, or in one column in a narrow window.
+
 import { MergeView, unifiedMergeView } from '@codemirror/merge';
 import { EditorView } from '@codemirror/view';
 import { useLayoutEffect, useMemo, useRef, useState } from 'react';
@@ -6,18 +7,28 @@ import { useMessages } from '@/i18n/messages';
 import { Checkbox } from '@/ui/fields';
 import { useIsNarrow } from '@/ui/narrow';
 import { SafeText } from '@/ui/SafeText';
-import type { Format } from '../data';
+import type { Format, Name } from '../data';
+import { ChangedKeys, type KeyOptions } from '../keys/ChangedKeys';
 import { messages } from '../messages';
-import { type Form, formOf, plainText } from '../text/bytes';
+import { type Form, formOf, LARGE_CONTENT, plainText } from '../text/bytes';
 import { changesOf } from './changes';
-import { BASICS, LARGE_CONTENT, labelled, languageOf, READ_ONLY } from './extensions';
+import { BASICS, labelled, languageOf, READ_ONLY } from './extensions';
 
 export interface DiffSide {
   label: string;
   content: string;
+  /** If it is not that of the view. */
+  format?: Format;
 }
 
-export function DiffView({ before, after, format }: { before: DiffSide; after: DiffSide; format: Format }) {
+interface Props extends KeyOptions {
+  name: Name;
+  before: DiffSide;
+  after: DiffSide;
+  format: Format;
+}
+
+export function DiffView({ before, after, format, ...ofKeys }: Props) {
   const t = useMessages(messages);
   const host = useRef<HTMLDivElement>(null);
   const [showsAll, setShowsAll] = useState(false);
@@ -63,6 +74,11 @@ export function DiffView({ before, after, format }: { before: DiffSide; after: D
   ].filter(Boolean);
   return (
     <div className="code-frame fill">
+      <ChangedKeys
+        {...ofKeys}
+        before={{ ...before, format: before.format ?? format }}
+        after={{ ...after, format: after.format ?? format }}
+      />
       <div className="diff-labels">
         <SafeText>{before.label}</SafeText>
         <span>

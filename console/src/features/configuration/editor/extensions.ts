@@ -1,4 +1,5 @@
 // What the editor and the diff view have in common. Their look is in editor.css.
+
 import { json } from '@codemirror/lang-json';
 import { yaml } from '@codemirror/lang-yaml';
 import { StreamLanguage, syntaxHighlighting } from '@codemirror/language';
@@ -11,10 +12,8 @@ import { classHighlighter } from '@lezer/highlight';
 import { visible } from '@/text/visible';
 import { cspNonce } from '@/ui/csp-nonce';
 import type { Format } from '../data';
+import { LARGE_CONTENT } from '../text/bytes';
 import './editor.css';
-
-/** Above this many characters a content has no colours, and is checked only in the review. */
-export const LARGE_CONTENT = 1_000_000;
 
 const LANGUAGES: Record<Format, Extension> = {
   yaml: yaml(),

@@ -2,7 +2,6 @@
 
 import { call } from '@/api/client';
 import { proposalMessages } from '@/features/proposals/messages';
-import { rolloutMessages } from '@/features/rollouts/messages';
 import { isGray } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { splitList } from '@/text/list';
@@ -13,7 +12,7 @@ import { Banner } from '@/ui/states';
 import type { Publication } from '../Delivery';
 import { grayId, isPublished, NO_VERSION } from '../data';
 import { attributesBody } from '../draft/attributes';
-import { useNewerText } from '../draft/DraftNotices';
+import { MergedNotice, useNewerText } from '../draft/DraftNotices';
 import type { Draft } from '../draft/storage';
 import { hasChanges } from '../draft/use-draft';
 import { messages } from '../messages';
@@ -56,7 +55,7 @@ function useDraftChange({ bench, draft }: Props) {
 export function DraftReview(props: Props) {
   const { bench, draft } = props;
   const { name, merge } = bench;
-  const [t, proposals, rollouts] = [useMessages(messages), useMessages(proposalMessages), useMessages(rolloutMessages)];
+  const [t, proposals] = [useMessages(messages), useMessages(proposalMessages)];
   const publishedLabel = usePublishedLabel();
   const newerText = useNewerText();
   const [grayReleases, grayOutdated] = useSeen(bench.configuration?.gray ?? [], (all) =>
@@ -86,7 +85,7 @@ export function DraftReview(props: Props) {
       name={name}
       format={bench.format}
       concerned={gray ? { gray: [{ tag, ips }, ...(former ? [former] : [])] } : undefined}
-      before={{ label: publishedLabel(draft.baseVersion), content: draft.base }}
+      before={{ label: publishedLabel(draft.baseVersion), content: draft.base, format: bench.attributes.type }}
       after={{ label: t.yourDraft, content }}
       note={[draft.note, (next) => bench.editing.change({ note: next })]}
       request={ready ? request : undefined}
@@ -97,15 +96,13 @@ export function DraftReview(props: Props) {
       procedure={procedure}
       notices={
         <>
-          {merge.mergedWith && <Banner tone="info">{t.merged(merge.mergedWith)}</Banner>}
+          <MergedNotice merge={merge} />
           {replaces && <Banner tone="info">{proposals.replaces(replaces)}</Banner>}
-          {former && !bench.gray && <Banner tone="warning">{t.replacesGray}</Banner>}
+          {former && !bench.gray && !isGray(bench.rollout) && <Banner tone="warning">{t.replacesGray}</Banner>}
           {formerIps && formerIps !== newIps && (
             <Facts facts={[[t.ips, <SafeText key="ips">{`${formerIps} → ${newIps || t.empty}`}</SafeText>]]} />
           )}
-          {!gray && grayReleases.length > 0 && (
-            <Banner tone="info">{isGray(bench.rollout) ? rollouts.endedByPublication : t.grayStays}</Banner>
-          )}
+          {!gray && grayReleases.length > 0 && !isGray(bench.rollout) && <Banner tone="info">{t.grayStays}</Banner>}
           {content.trim() === '' && <Banner tone="warning">{t.blank}</Banner>}
           {gray && Object.keys(draft.attributes).length > 0 && <Banner tone="warning">{t.grayHasNoAttributes}</Banner>}
           {!gray && <AttributeChanges before={bench.attributes} after={draft.attributes} />}

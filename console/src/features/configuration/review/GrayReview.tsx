@@ -1,13 +1,24 @@
 // The review of the end of a gray release: everybody gets its content, or its clients get that of everybody.
+
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { Banner } from '@/ui/states';
-import { type Format, fetchRelease, grayId, isPublished, type Name, NO_VERSION, type Release } from '../data';
+import {
+  type Format,
+  fetchRelease,
+  grayId,
+  isPublished,
+  type Name,
+  NO_VERSION,
+  type Release,
+  useRequirements,
+} from '../data';
 import { attributesOf } from '../draft/attributes';
 import { messages } from '../messages';
 import { AttributeChanges } from './AttributeChanges';
 import { ReviewDialog, usePublishedLabel, useSeen } from './ReviewDialog';
+import { useProcedure } from './use-procedure';
 
 interface Props {
   action: 'promote' | 'withdraw';
@@ -29,6 +40,12 @@ export function GrayReview({ action, name, format, onDone, onClose, ...current }
   const query = { ...name, tag: gray.tag ?? undefined };
   const formalSide = { label: publishedLabel(formal.version), content: formal.content };
   const graySide = { label: t.grayRelease, content: gray.content };
+  const { type, description, application, tags } = gray.promotedAttributes ?? {};
+  const change = { type, description, application, tags, content: gray.content, baseVersion: formal.version, note };
+  // No rollout can start beside a gray release.
+  const procedure = useProcedure(name, change, {
+    isDirect: Boolean(useRequirements(name).data?.rollout) || action === 'withdraw',
+  });
   const shared = { name, format, outdated, onClose };
   if (action === 'withdraw') {
     return (
@@ -36,6 +53,8 @@ export function GrayReview({ action, name, format, onDone, onClose, ...current }
         {...shared}
         title={t.withdrawTitle(name.name)}
         concerned={{ gray: [gray] }}
+        // Rules take the end of the only release for a removal.
+        procedure={formal.version === NO_VERSION ? procedure : undefined}
         before={graySide}
         after={formalSide}
         note={[typedNote, setNote]}
@@ -50,7 +69,8 @@ export function GrayReview({ action, name, format, onDone, onClose, ...current }
     <ReviewDialog
       {...shared}
       title={t.promoteTitle(name.name)}
-      concerned={{ gray: [gray], formal: true }}
+      concerned={procedure.asProposal ? undefined : { gray: [gray], formal: true }}
+      procedure={procedure}
       before={formalSide}
       after={graySide}
       note={[typedNote, setNote]}
@@ -63,6 +83,7 @@ export function GrayReview({ action, name, format, onDone, onClose, ...current }
       notices={
         <>
           {BigInt(formal.version) > BigInt(gray.version) && <Banner tone="warning">{t.formalIsNewer}</Banner>}
+          {procedure.asProposal && <Banner tone="info">{t.grayStays}</Banner>}
           {gray.promotedAttributes && (
             <AttributeChanges
               before={attributesOf(formal, format)}

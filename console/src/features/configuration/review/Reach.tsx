@@ -1,38 +1,41 @@
 // In a review: whom a change reaches, by application.
+
 import { useQuery } from '@tanstack/react-query';
 import { Radio } from 'lucide-react';
 import { call } from '@/api/client';
 import { fetchAll, MAX_ROWS } from '@/api/paged-list';
+import { openRolloutOf, useRollouts } from '@/features/rollouts/rollout';
 import { formatNumber, useMessages } from '@/i18n/messages';
 import { StateBadge } from '@/ui/Badge';
 import { SafeText } from '@/ui/SafeText';
 import { totalOf, useListenerCounts } from '../Delivery';
 import { type Name, useConfiguration } from '../data';
 import { messages } from '../messages';
-import { type Concerned, isReached } from './audience';
+import { type Concerned, isReached, staying } from './audience';
 
 const MOST_NAMED = 6;
 const POLL_MS = 15_000;
 
-/** Without `concerned`, the change is about all releases. */
-export function Reach({ name, concerned }: { name: Name; concerned?: Concerned }) {
+export function Reach({ name, concerned, isUnread }: { name: Name; concerned: Concerned; isUnread?: boolean }) {
   const t = useMessages(messages);
   const counts = useListenerCounts(name);
-  // What opens a review has read the configuration.
-  const present = useConfiguration(name, false).data?.gray ?? [];
+  const rollouts = useRollouts(name.namespace).data;
+  // What opens a review has usually read the configuration.
+  const gray = useConfiguration(name, Boolean(isUnread)).data?.gray ?? [];
+  const present = staying(concerned, gray, Boolean(openRolloutOf(name, rollouts)));
   const { data: listeners } = useQuery({
     queryKey: ['configuration/listeners', name, 'all'],
     queryFn: () => fetchAll(call('GET', 'configuration/listeners', { query: name })),
     refetchInterval: POLL_MS,
   });
-  if (!counts || !listeners) {
+  if (!counts || !listeners || !rollouts) {
     return (
       <StateBadge tone="neutral" icon={Radio}>
         {t.listenersUnknown}
       </StateBadge>
     );
   }
-  const reached = listeners.filter((listener) => !concerned || isReached(listener, concerned, present));
+  const reached = listeners.filter((listener) => isReached(listener, concerned, present));
   const byApplication = new Map<string, number>();
   for (const { application, ip } of reached)
     byApplication.set(application || ip, (byApplication.get(application || ip) ?? 0) + 1);
@@ -40,7 +43,7 @@ export function Reach({ name, concerned }: { name: Name; concerned?: Concerned }
     .sort((a, b) => b[1] - a[1])
     .map(([application, count]) => (count > 1 ? `${application} ×${formatNumber(count)}` : application));
   const isCut = listeners.length >= MAX_ROWS;
-  const silent = isCut ? [] : (concerned?.gray?.[0]?.ips.filter((ip) => !listeners.some((one) => one.ip === ip)) ?? []);
+  const silent = isCut ? [] : (concerned.gray?.[0]?.ips.filter((ip) => !listeners.some((one) => one.ip === ip)) ?? []);
   const missing = counts.missing.map((member) => member.node).join(', ');
   const denied = reached.filter(({ state }) => state === 'secretsDenied').length;
   const parts = [

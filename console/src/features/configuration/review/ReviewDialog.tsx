@@ -3,6 +3,8 @@
 import { type ReactNode, useState } from 'react';
 import { useAction } from '@/api/action';
 import { type ApiCall, hasStatus } from '@/api/client';
+import { PlanFields, PlanPreview } from '@/features/rollouts/PlanFields';
+import { useRollouts } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { useProductionName } from '@/session/namespace';
 import { shorten, visible } from '@/text/visible';
@@ -15,12 +17,14 @@ import { SafeText } from '@/ui/SafeText';
 import { Banner, ErrorNotice } from '@/ui/states';
 import { type Format, type Name, NO_VERSION } from '../data';
 import { type DiffSide, DiffView } from '../editor/DiffView';
-import { SyntaxState, useSyntaxCheck } from '../editor/syntax';
+import { type SyntaxCheck, SyntaxState, useSyntaxCheck } from '../editor/syntax';
+import { ManagedNotice } from '../Managed';
 import { messages } from '../messages';
 import type { Concerned } from './audience';
 import { DeliveryWarnings } from './DeliveryWarnings';
-import { ProcedureFields } from './ProcedureFields';
 import { Reach } from './Reach';
+import { RolloutNotice } from './RolloutNotice';
+import { RuleFields } from './RuleFields';
 import type { Procedure } from './use-procedure';
 import '../configuration.css';
 
@@ -42,6 +46,8 @@ interface Props<T> {
   outdated: { text: string; action: string; onAction: () => void } | undefined;
   /** Above the diff. */
   notices?: ReactNode;
+  /** The notices list the keys already. */
+  foldsKeys?: boolean;
   /** Before the note. */
   fields?: ReactNode;
   /** Gets no answer if only `verify` has found the change. */
@@ -68,7 +74,8 @@ function Review<T>(props: Props<T>) {
   const isRefused = Boolean(mistake && check.data?.refuses);
   // The event of the own publication can come before its answer.
   const outdated = action.pending ? undefined : props.outdated;
-  const ready = outdated !== undefined || (request !== undefined && !check.pending && !isRefused);
+  const isChecking = useRollouts(name.namespace).isLoading || check.pending;
+  const ready = outdated !== undefined || (request !== undefined && !isChecking && !isRefused);
   const submit = async () => {
     if (outdated) {
       action.reset();
@@ -106,13 +113,7 @@ function Review<T>(props: Props<T>) {
       onSubmit={submit}
       onClose={onClose}
     >
-      <div className="review-summary" role="status">
-        <span>
-          <span className="muted">{common.group}</span> <SafeText mono>{name.group}</SafeText>
-        </span>
-        <SyntaxState check={check} />
-        <Reach name={name} concerned={props.concerned ?? { formal: true }} />
-      </div>
+      <Consequences {...props} check={check} />
       {isRefused && <Banner tone="bad">{t.refusesMistakes}</Banner>}
       <DeliveryWarnings check={check} />
       {outdated ? (
@@ -122,7 +123,7 @@ function Review<T>(props: Props<T>) {
       ) : (
         props.notices
       )}
-      <DiffView before={before} after={after} format={format} />
+      <DiffView name={name} before={before} after={after} format={format} foldsKeys={props.foldsKeys} />
       <div className="review-fields">
         {props.fields}
         <TextField
@@ -137,6 +138,39 @@ function Review<T>(props: Props<T>) {
       {props.procedure && <ProcedureFields procedure={props.procedure} />}
       <ErrorNotice error={outdated && hasStatus(action.error, 409) ? null : action.error} />
     </Dialog>
+  );
+}
+
+function Consequences<T>({ name, format, after, procedure, check, ...props }: Props<T> & { check: SyntaxCheck }) {
+  const common = useMessages(commonMessages);
+  const way = procedure && { inSteps: procedure.inSteps, asProposal: procedure.asProposal };
+  const concerned = { ...(props.concerned ?? { formal: true }), ...way };
+  return (
+    <>
+      <div className="review-summary" role="status">
+        <span>
+          <span className="muted">{common.group}</span> <SafeText mono>{name.group}</SafeText>
+        </span>
+        <SyntaxState check={check} />
+        <Reach name={name} concerned={concerned} />
+      </div>
+      <RolloutNotice name={name} concerned={concerned} after={{ content: after.content, format }} />
+      {concerned.formal && <ManagedNotice name={name} />}
+    </>
+  );
+}
+
+function ProcedureFields({ procedure }: { procedure: Procedure }) {
+  return (
+    <>
+      {procedure.inSteps && (
+        <>
+          <PlanFields value={procedure.plan} onChange={procedure.setPlan} />
+          <PlanPreview preview={procedure.preview} />
+        </>
+      )}
+      <RuleFields rules={procedure.rules} />
+    </>
   );
 }
 

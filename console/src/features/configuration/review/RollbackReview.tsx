@@ -18,11 +18,12 @@ interface Props {
   former: Release;
   /** It is the version before the last change. */
   isPrevious: boolean;
+  mayWrite: boolean;
   onDone: (publication: Publication) => void;
   onClose: () => void;
 }
 
-export function RollbackReview({ name, format, current, former, isPrevious, onDone, onClose }: Props) {
+export function RollbackReview({ name, format, current, former, isPrevious, mayWrite, onDone, onClose }: Props) {
   const t = useMessages(messages);
   const publishedLabel = usePublishedLabel();
   const [seen, outdated] = useSeen(current, (release) => release.version);
@@ -31,13 +32,13 @@ export function RollbackReview({ name, format, current, former, isPrevious, onDo
   const body = { version: former.version, baseVersion: seen.version, note: note.trim() || undefined };
   const { content, type, description, application, tags } = former;
   const change = { content, type, description, application, tags, baseVersion: seen.version, note: body.note };
-  const procedure = useProcedure(name, change, { isUndo: isPrevious });
+  const procedure = useProcedure(name, change, { isUndo: isPrevious && mayWrite, asProposal: !mayWrite });
   return (
     <ReviewDialog
       title={(isRemoved ? t.restoreTitle : t.rollBackTitle)(name.name, former.version)}
       name={name}
       format={former.type ?? format}
-      before={{ label: publishedLabel(seen.version), content: seen.content }}
+      before={{ label: publishedLabel(seen.version), content: seen.content, format: seen.type }}
       after={{ label: t.version(former.version), content: former.content }}
       note={[note, setNote]}
       request={call('POST', 'configuration/restore', { query: name, body })}

@@ -1,4 +1,4 @@
-// Which listeners a change reaches.
+// Which listeners a change reaches, and what becomes of a rollout. Each way to write asks here.
 
 interface Listener {
   ip: string;
@@ -15,6 +15,21 @@ interface Audience {
 export interface Concerned {
   gray?: Audience[];
   formal?: boolean;
+  /** It takes all gray releases along. */
+  removal?: boolean;
+  inSteps?: boolean;
+  asProposal?: boolean;
+}
+
+/** What a change means for a rollout under way. */
+export function fateOfRollout({ gray, inSteps, asProposal }: Concerned): 'ends' | 'endsOnApproval' | 'blocks' {
+  if (gray || inSteps) return 'blocks';
+  return asProposal ? 'endsOnApproval' : 'ends';
+}
+
+/** The gray releases that are still there when a change takes effect. That of a rollout never is, and has none beside it. */
+export function staying<T>({ removal }: Concerned, present: T[], isRollingOut: boolean): T[] {
+  return removal || isRollingOut ? [] : present;
 }
 
 /** A release by addresses counts before one by tag, and that before the content for everybody. */

@@ -10,7 +10,8 @@ import { rolloutMessages } from '@/features/rollouts/messages';
 import { planOf, type TypedPlan, typedPlan } from '@/features/rollouts/plan';
 import { useMessages } from '@/i18n/messages';
 import { toast } from '@/ui/toast';
-import { fetchRelease, grayId, type Name, useRequirements } from '../data';
+import { fetchRelease, grayId, type Name } from '../data';
+import { useRules } from './use-rules';
 
 const PREVIEW_PAUSE_MS = 300;
 
@@ -19,7 +20,7 @@ interface Wishes {
   asProposal?: boolean;
   /** The id of the proposal that this one closes. */
   replaces?: string;
-  /** It takes back the last change. Rules do not hold for that, unless that change was an undo itself. */
+  /** It takes back the last change. */
   isUndo?: boolean;
   /** It can be neither a proposal nor a rollout, so only an override passes a rule. */
   isDirect?: boolean;
@@ -51,18 +52,15 @@ async function isProposed(name: Name, { content, baseVersion }: Change): Promise
 export function useProcedure(name: Name, change: Change, wishes: Wishes = {}) {
   const [proposals, rollouts] = [useMessages(proposalMessages), useMessages(rolloutMessages)];
   const navigate = useNavigate();
-  const requirements = useRequirements(name).data;
-  /** The reason for which an administrator overrides the rules. */
-  const [override, setOverride] = useState<string>();
+  const rules = useRules([name], wishes.isUndo);
+  const { asks, override } = rules;
   const ownPlan = useState<TypedPlan>();
   const [touched, setPlan] = wishes.plan ?? ownPlan;
-  const rules = wishes.isUndo && !requirements?.undone ? undefined : requirements;
-  const asks = { review: Boolean(rules?.review), rollout: Boolean(rules?.rollout) };
   const follows = override === undefined && !wishes.isDirect;
   const must = { review: asks.review && follows, rollout: asks.rollout && follows };
   const asProposal = must.review || Boolean(wishes.asProposal);
   const inSteps = must.rollout || Boolean(wishes.inSteps);
-  const typed = useMemo(() => touched ?? typedPlan(rules?.rollout), [touched, rules]);
+  const typed = useMemo(() => touched ?? typedPlan(rules.plan), [touched, rules.plan]);
   const plan = useMemo(() => (inSteps ? planOf(typed) : undefined), [inSteps, typed]);
   const [query] = useState(name);
   const { content, baseVersion, type } = change;
@@ -73,7 +71,7 @@ export function useProcedure(name: Name, change: Change, wishes: Wishes = {}) {
     ),
     PREVIEW_PAUSE_MS,
   );
-  const isComplete = override?.trim() !== '' && (!inSteps || (plan !== undefined && !hasStatus(preview.error, 400)));
+  const isComplete = !inSteps || (plan !== undefined && !hasStatus(preview.error, 400));
 
   /** The `direct` publication, or what takes its place. After the latter, `onLeave` ends the review. */
   function submission<T>(direct: Submission<T>, onLeave: () => void): Submission<unknown> {
@@ -99,20 +97,17 @@ export function useProcedure(name: Name, change: Change, wishes: Wishes = {}) {
     const { request, ...rest } = (asProposal ? proposal : inSteps ? rollout : direct) as Submission<unknown>;
     return {
       ...rest,
-      request: request && direct.request && isComplete ? { ...request, overrideRule: override?.trim() } : undefined,
+      request: request && direct.request && isComplete ? rules.sendable([request])[0] : undefined,
     };
   }
   return {
-    requirements,
-    asks,
+    rules,
     must,
     asProposal,
     inSteps,
     plan: typed,
     setPlan,
     preview,
-    override,
-    setOverride,
     submission,
   };
 }

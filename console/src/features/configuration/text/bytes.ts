@@ -2,6 +2,9 @@
 
 import { lineDiff } from './line-diff';
 
+/** Above this many characters a content has no colours and no keys, and is checked only in the review. */
+export const LARGE_CONTENT = 1_000_000;
+
 const BOM = '\uFEFF';
 const LINE_END = /\r\n|\r|\n/g;
 const NAMES = { '\n': 'LF', '\r\n': 'CRLF', '\r': 'CR' } as const;

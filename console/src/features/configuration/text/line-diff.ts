@@ -12,22 +12,18 @@ export interface Hunk {
 
 /** After this time the search gives up, and all lines between the first and the last change are one hunk. */
 const TIMEOUT_MS = 300;
+/** Lines of the common end that are searched too: the tail of an appended block may only look like that of the last one. */
+const SEARCHED_END = 2_000;
 
 interface Line {
   text: string;
   index: number;
 }
 
-/** The hunks in order. Two of them have at least one common line between them. */
+/** The hunks in order. Two of them have at least one common line between them. Of equal lines, the earliest ones match. */
 export function lineDiff(a: readonly string[], b: readonly string[]): Hunk[] {
   let start = 0;
-  let endA = a.length;
-  let endB = b.length;
-  while (start < endA && start < endB && a[start] === b[start]) start++;
-  while (endA > start && endB > start && a[endA - 1] === b[endB - 1]) {
-    endA--;
-    endB--;
-  }
+  while (start < a.length && start < b.length && a[start] === b[start]) start++;
 
   const hunks: Hunk[] = [];
   let fromA = start;
@@ -37,12 +33,16 @@ export function lineDiff(a: readonly string[], b: readonly string[]): Hunk[] {
     fromA = toA + 1;
     fromB = toB + 1;
   };
-  const middleA = a.slice(start, endA);
-  const middleB = b.slice(start, endB);
+  let common = 0;
+  while (common < Math.min(a.length, b.length) - start && a.at(-1 - common) === b.at(-1 - common)) common++;
+  const unsearched = Math.max(common - SEARCHED_END, 0);
+  const middleA = a.slice(start, a.length - unsearched);
+  const middleB = b.slice(start, b.length - unsearched);
   forCommonLines(alsoIn(middleA, middleB), alsoIn(middleB, middleA), (left, right) =>
     keep(start + left, start + right),
   );
-  keep(endA, endB);
+  const rest = Math.min(common, a.length - fromA, b.length - fromB);
+  keep(a.length - rest, b.length - rest);
   return hunks;
 }
 

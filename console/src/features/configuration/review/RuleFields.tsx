@@ -1,5 +1,5 @@
-// In a review: the rules that hold, their override, and the plan of a rollout.
-import { PlanFields, PlanPreview } from '@/features/rollouts/PlanFields';
+// In the dialog of a change: the rules that hold, their override, and the choice of a proposal.
+import { proposalMessages } from '@/features/proposals/messages';
 import { ruleMessages } from '@/features/rules/messages';
 import { usePatternLabel } from '@/features/rules/pattern';
 import { useMessages } from '@/i18n/messages';
@@ -7,24 +7,20 @@ import { useSession } from '@/session/session';
 import { Checkbox, TextField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
-import type { Procedure } from './use-procedure';
+import { MOST_PROPOSALS, type ProposalChoice, type Rules } from './use-rules';
+import '../configuration.css';
 
-export function ProcedureFields({ procedure }: { procedure: Procedure }) {
+export function RuleFields({ rules }: { rules: Rules }) {
   const t = useMessages(ruleMessages);
   const { mayAdminister } = useSession();
   const label = usePatternLabel();
-  const { asks, requirements, override, setOverride } = procedure;
+  const { asks, patterns, override, setOverride } = rules;
+  const holds = asks.review || asks.rollout;
   const isOverridden = override !== undefined;
   const demand = t.demands[asks.review ? (asks.rollout ? 'both' : 'review') : 'rollout'];
   return (
     <>
-      {procedure.inSteps && (
-        <>
-          <PlanFields value={procedure.plan} onChange={procedure.setPlan} />
-          <PlanPreview preview={procedure.preview} />
-        </>
-      )}
-      {(asks.review || asks.rollout || isOverridden) && (
+      {(holds || isOverridden || (rules.isPartial && mayAdminister)) && (
         <Banner
           tone={isOverridden ? 'warning' : 'info'}
           action={
@@ -35,8 +31,8 @@ export function ProcedureFields({ procedure }: { procedure: Procedure }) {
             )
           }
         >
-          <SafeText>{t.asks(requirements?.patterns.map(label).join(', ') ?? '', demand)}</SafeText>
-          {asks.rollout && requirements?.enforcePlan && ` ${t.planIsEnforced}`}
+          <SafeText>{holds ? t.asks(patterns.map(label).join(', '), demand) : t.mayHold}</SafeText>
+          {asks.rollout && rules.enforcesPlan && ` ${t.planIsEnforced}`}
         </Banner>
       )}
       {isOverridden && (
@@ -49,6 +45,18 @@ export function ProcedureFields({ procedure }: { procedure: Procedure }) {
           autoFocus
         />
       )}
+    </>
+  );
+}
+
+export function ProposalField({ choice, count }: { choice: ProposalChoice; count: number }) {
+  const t = useMessages(proposalMessages);
+  if (!choice.isOffered) return null;
+  return (
+    <>
+      <Checkbox label={t.asProposal} value={choice.asProposal} onChange={choice.setWish} />
+      {choice.asProposal && count > 1 && <p className="muted">{t.eachOwn}</p>}
+      {choice.asProposal && count > MOST_PROPOSALS && <Banner tone="warning">{t.tooMany(MOST_PROPOSALS)}</Banner>}
     </>
   );
 }

@@ -1,0 +1,98 @@
+// The keys that a change touches, with their old and new values.
+import { Link } from '@tanstack/react-router';
+import type { ReactNode } from 'react';
+import type { Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { visible } from '@/text/visible';
+import { SafeText } from '@/ui/SafeText';
+import type { Name } from '../data';
+import { keyMessages } from './messages';
+import { type Content, useChangedKeys } from './use-changed-keys';
+import './keys.css';
+
+const MOST_SHOWN = 200;
+
+export interface KeyOptions {
+  /** At first, only their number shows. */
+  foldsKeys?: boolean;
+  /** Each key leads to its history. */
+  linksKeys?: boolean;
+}
+
+export function ChangedKeys({
+  name,
+  before,
+  after,
+  foldsKeys,
+  linksKeys,
+}: KeyOptions & { name: Name; before: Content; after: Content }) {
+  const t = useMessages(keyMessages);
+  const { changes, obstacle, pending } = useChangedKeys(name, before, after);
+  if (!changes?.keyCount) {
+    const remark = pending ? t.comparing : obstacle ? t.onlyLines(t.obstacles[obstacle]) : changes && t.none;
+    return remark && <p className="changed-keys muted">{remark}</p>;
+  }
+  return (
+    <details className="changed-keys" open={!foldsKeys}>
+      <summary>{t.count(changes.keyCount)}</summary>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      <div tabIndex={0}>
+        <KeyTable changes={changes} label={linksKeys ? (path) => <KeyLink name={name} path={path} /> : undefined} />
+      </div>
+    </details>
+  );
+}
+
+export function KeyLink({ name, path, gray }: { name: Name; path: string; gray?: string }) {
+  const t = useMessages(keyMessages);
+  return (
+    <Link to="/configuration" search={{ ...name, gray, tab: 'versions', key: path }} title={visible(t.historyOf(path))}>
+      <SafeText mono limit={200}>
+        {path}
+      </SafeText>
+    </Link>
+  );
+}
+
+function KeyTable({ changes, label }: { changes: Schema['ChangedKeys']; label?: (path: string) => ReactNode }) {
+  const t = useMessages(keyMessages);
+  const shown = changes.keys.slice(0, MOST_SHOWN);
+  return (
+    <>
+      <table className="key-table" aria-label={t.changedKeys}>
+        <tbody>
+          {shown.map(({ path, before, after }, index) => (
+            <tr key={index}>
+              <th scope="row">
+                {label?.(path) ?? (
+                  <SafeText mono limit={200}>
+                    {path}
+                  </SafeText>
+                )}
+              </th>
+              <td title={t.before}>
+                <Value value={before} />
+              </td>
+              <td className="muted">→</td>
+              <td title={t.after}>
+                <Value value={after} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {changes.keyCount > shown.length && <p className="muted">{t.more(changes.keyCount - shown.length)}</p>}
+    </>
+  );
+}
+
+export function Value({ value }: { value: string | null | undefined }) {
+  const t = useMessages(keyMessages);
+  return value ? (
+    <SafeText mono multiline limit={400}>
+      {value}
+    </SafeText>
+  ) : (
+    <span className="muted">{value === '' ? t.emptyValue : t.absent}</span>
+  );
+}

@@ -1,0 +1,67 @@
+// What an import or a clone would do, and its calls: one that writes, or a proposal for each configuration.
+import { useMemo, useState } from 'react';
+import type { ApiCall, Schema } from '@/api/client';
+import { usePreview } from '@/api/preview';
+import { useNeedsWrite } from '@/features/configuration/data';
+import { MOST_PROPOSALS, useProposalChoice, useRules } from '@/features/configuration/review/use-rules';
+import { useMessages } from '@/i18n/messages';
+import { messages } from './messages';
+import { type Copies, type Policy, planProposals, proposalOf } from './proposed-transfer';
+
+const PAUSE_MS = 200;
+
+type Item = Schema['TransferredItem'];
+export type TransferOptions = { policy: Policy; dryRun: boolean };
+
+/** Its functions must stay the same while the input does. */
+export interface TransferSource {
+  /** The one that gets the configurations. */
+  namespace: string;
+  requestOf: (options: TransferOptions) => ApiCall<Schema['TransferReport']> | undefined;
+  /** Reads the contents, for proposals. */
+  readCopies: (() => Promise<Copies>) | undefined;
+}
+
+const isWritten = ({ outcome }: Item) => outcome === 'created' || outcome === 'overwritten';
+
+export function useTransfer({ namespace, requestOf, readCopies }: TransferSource, policy: Policy, note?: string) {
+  const { notProposable } = useMessages(messages);
+  const lacksRight = Boolean(useNeedsWrite(namespace));
+  /** The last dry run without an override. Rules matter for what that has refused. */
+  const [bound, setBound] = useState<Schema['TransferReport']>();
+  const named = (item: Item) => ({ ...item, namespace });
+  const rules = useRules(bound?.items.filter(({ outcome }) => outcome === 'refused').map(named) ?? []);
+  const choice = useProposalChoice(rules, lacksRight);
+  const { asProposal } = choice;
+  const overrideRule = rules.override?.trim();
+  const isForbidden = lacksRight && asProposal;
+  const dryRun = usePreview(
+    useMemo(() => {
+      const request = isForbidden ? undefined : requestOf({ policy, dryRun: true });
+      return request && { ...request, overrideRule };
+    }, [requestOf, policy, overrideRule, isForbidden]),
+    PAUSE_MS,
+  );
+  if (!overrideRule && !dryRun.pending && dryRun.data !== bound) setBound(dryRun.data);
+  const proposed = usePreview(
+    useMemo(
+      () =>
+        asProposal && readCopies ? async () => planProposals(await readCopies(), policy, notProposable) : undefined,
+      [asProposal, readCopies, policy, notProposable],
+    ),
+    PAUSE_MS,
+  );
+  const preview = asProposal ? proposed : dryRun;
+  const items: Item[] = (!preview.pending && preview.data?.items) || [];
+  const writes = items.filter(isWritten).map(named);
+  const request = requestOf({ policy, dryRun: false });
+  const proposals =
+    proposed.data?.items.filter(isWritten).map((each) => proposalOf(each, each.baseVersion, note)) ?? [];
+  const isReady = request && writes.length > 0 && proposals.length <= MOST_PROPOSALS;
+  const calls: ApiCall<Schema['TransferReport'] | Schema['Proposal']>[] = isReady
+    ? asProposal
+      ? proposals
+      : [request]
+    : [];
+  return { rules, choice, preview, writes, calls: rules.sendable(calls) };
+}
