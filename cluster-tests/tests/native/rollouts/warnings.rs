@@ -1,4 +1,4 @@
-//! Each command that ends a rollout says so.
+//! Each command that supersedes a rollout says so.
 
 use anyhow::{Result, ensure};
 use cluster_tests::Cluster;
@@ -57,8 +57,6 @@ async fn a_publication_warns_unless_it_changes_nothing() -> Result<()> {
 async fn the_other_ways_to_write_warn_too() -> Result<()> {
     warn_when_they_end_it(&[
         "rollback orders.txt FIRST",
-        "undo orders.txt",
-        "gray withdraw orders.txt",
         "clone copy.txt --to-name orders.txt --overwrite",
         "import saved.zip --overwrite",
         "apply folder --overwrite",

@@ -10,7 +10,6 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{GrayAction, OneGrayRelease, Publishing};
 use super::lookup;
-use super::open_rollouts::warn_of_rollout;
 use super::publish::{check_syntax, read_file};
 use super::reference_check::{warn_of_published, warn_of_references};
 use crate::error::CommandError;
@@ -48,7 +47,6 @@ pub(super) async fn run(call: &Invocation, action: GrayAction) -> Result<Outcome
         }
         GrayAction::Withdraw { of, why } => {
             let (release, _, base_version) = find(call, of).await?;
-            warn_of_rollout(connection, &release.name).await;
             let done = Output::line(format_args!(
                 "withdrew the gray release of {}",
                 short_name(&release.name)

@@ -110,7 +110,6 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Remove { of, why } => publish::remove(call, of.name(call).await?, why.note).await?,
         ConfigAction::Undo(of) => {
             let name = of.name(call).await?;
-            open_rollouts::warn_of_rollout(&call.connection, &name).await;
             let undone = lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?;
             reference_check::warn_of_published(&call.connection, &name).await;
             undone

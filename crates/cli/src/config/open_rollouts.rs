@@ -1,4 +1,4 @@
-//! Warns an author whose change ends a rollout. Each command that writes a configuration asks here.
+//! Warns an author whose change supersedes a rollout. An undo and a withdrawal do not warn: ending it is their purpose.
 
 use rollcall_api_types::Name;
 use rollcall_api_types::rollouts::{ListRollouts, Rollout, RolloutsQuery};
