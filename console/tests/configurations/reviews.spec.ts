@@ -82,17 +82,17 @@ test('a key that cannot change alone is not taken over, and a line can be @long'
   namespace,
 }, info) => {
   const target = new Configurations(cluster, `${namespace}-b`);
-  await target.publish('hosts:\n- a\n');
-  await new Configurations(cluster, namespace).publish('hosts:\n- a\n- b\n- c\n');
+  await target.publish('host: &h a\ncopy: *h\n');
+  await new Configurations(cluster, namespace).publish('host: &h c\ncopy: *h\nport: 1\n');
   await user.open({ path: `/compare?otherNamespace=${target.namespace}` });
   await button(page, `Take over into ${target.namespace}`).click();
   const changes = rowsOf(dialog(page), 'Changes to take over');
-  await changes.filter({ hasText: 'hosts[2]' }).getByRole('checkbox').check();
+  await changes.filter({ hasText: 'host' }).getByRole('checkbox').check();
   await expect(dialog(page)).toContainText('These keys cannot change alone');
   await expect(button(dialog(page), 'Publish')).toBeDisabled();
   await dialog(page).getByRole('radio', { name: 'By line' }).click();
-  await changes.filter({ hasText: '- c' }).getByRole('checkbox').check();
+  await changes.filter({ hasText: '&h c' }).getByRole('checkbox').check();
   await page.screenshot({ path: info.outputPath('take-over.png') });
   await button(dialog(page), 'Publish').click();
-  await target.expectContent('hosts:\n- a\n- c\n');
+  await target.expectContent('host: &h c\ncopy: *h\n');
 });
