@@ -7,7 +7,7 @@
 #   without root:  unit extended lint full interop console ecosystem upgrade migration platforms,
 #                  and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
-#   as root:       smoke deploy chaos kubernetes image release arm64
+#   as root:       smoke combined deploy chaos kubernetes image release arm64
 #
 # `--TIER` runs a tier after the default run, `--all` all of them, and `--only TIER` is the same as TIER.
 # A tier installs what it needs. Without root, one that needs it is skipped; with CI=true it fails.
@@ -15,7 +15,7 @@
 source "$(dirname "$0")/lib.sh"
 
 all=(extended lint full interop console ecosystem upgrade sim performance hostile soak console-scale deploy chaos
-  kubernetes image release platforms arm64)
+  combined kubernetes image release platforms arm64)
 others=(default unit compile build smoke migration renew-instructions)
 
 # tier_named NAME: prints the tier with this name, or the one that has the tests of a former tier

@@ -351,6 +351,15 @@ tier_chaos() {
   step counted checker_finds_nodes_that_serve_too_early
 }
 
+# COMBINED_FAILURES names the failures to run; by default all. Each has a network of its own, and mostly waits.
+tier_combined() {
+  needs_root
+  needs ip iproute2
+  scripts/dns-clients.sh >/dev/null
+  with_program
+  COMBINED_AT_ONCE=${COMBINED_AT_ONCE:-$cpus} ignored_tests --test long -- combined::
+}
+
 tier_kubernetes() {
   needs_root
   skip_for "$(scripts/mini-cluster.sh lack)"

@@ -30,6 +30,7 @@ pub struct ClusterBuilder {
     host: Option<String>,
     bind: Option<String>,
     namespaces: Vec<(String, IpAddr)>,
+    host_names: Vec<String>,
     flags: Vec<String>,
     node_flags: Vec<(usize, Vec<String>)>,
     members: Vec<(usize, Vec<usize>)>,
@@ -74,6 +75,12 @@ impl ClusterBuilder {
     /// the node in it.
     pub fn in_namespaces(mut self, namespaces: &[(String, IpAddr)]) -> Self {
         self.namespaces = namespaces.to_vec();
+        self
+    }
+
+    /// Lets the member list name the nodes by these hosts, which must resolve to their addresses.
+    pub fn named(mut self, hosts: &[&str]) -> Self {
+        self.host_names = hosts.iter().map(ToString::to_string).collect();
         self
     }
 
@@ -139,7 +146,10 @@ impl ClusterBuilder {
         let dir = std::env::temp_dir().join(unique(&format!("rollcall-tests-{}", std::process::id())));
         reaper::watch_dir(&dir);
         let links = self.has_proxies.then(|| Links::between(&block, self.n_nodes));
-        let places: Vec<&Place> = (0..self.n_nodes).map(|i| block.place(i)).collect();
+        let mut places: Vec<Place> = (0..self.n_nodes).map(|i| block.place(i).clone()).collect();
+        for (place, host) in places.iter_mut().zip(&self.host_names) {
+            place.host.clone_from(host);
+        }
         if let Some(server) = &self.address_server {
             let listed = (0..self.n_nodes).filter(|i| !self.held_back.contains(i));
             let listed = listed.map(|i| places[i].address() + "\n");
@@ -192,7 +202,7 @@ impl ClusterBuilder {
         cluster
     }
 
-    fn args(&self, i: usize, places: &[&Place], dir: &PathBuf, links: Option<&Links>) -> Result<Vec<String>> {
+    fn args(&self, i: usize, places: &[Place], dir: &PathBuf, links: Option<&Links>) -> Result<Vec<String>> {
         let address = |node: usize| places[node].address();
         let own = self
             .members
@@ -271,6 +281,7 @@ impl Cluster {
             host: (!cfg!(target_os = "linux")).then(|| "127.0.0.1".to_owned()),
             bind: None,
             namespaces: Vec::new(),
+            host_names: Vec::new(),
             flags: Vec::new(),
             node_flags: Vec::new(),
             members: Vec::new(),
@@ -467,7 +478,7 @@ impl Cluster {
     /// # Errors
     /// A node does not answer.
     pub async fn service_owned_by(&self, node: usize, stem: &str) -> Result<Service> {
-        let http = self.node(node).http();
+        let http = self.node(node).operator();
         let wanted = self.node(node).address();
         for _ in 0..1000 {
             let service = Service::unique(stem);

@@ -33,6 +33,17 @@ pub struct ConfigurationListener {
 impl ConfigurationListener {
     /// Listens to these configurations of the default group and namespace, which must exist. Begins with the first node.
     pub fn start(nodes: Vec<SocketAddr>, data_ids: &[String]) -> Self {
+        Self::start_as(nodes, data_ids, "127.0.0.1", None, PAUSE)
+    }
+
+    /// The same for a client that says that it is at `ip`, may send a token, and pauses so long before it connects again.
+    pub fn start_as(
+        nodes: Vec<SocketAddr>,
+        data_ids: &[String],
+        ip: &str,
+        token: Option<&str>,
+        pause: Duration,
+    ) -> Self {
         let texts: Arc<Mutex<BTreeMap<String, Text>>> = Arc::default();
         texts
             .lock()
@@ -41,12 +52,14 @@ impl ConfigurationListener {
         let session = Session {
             texts: texts.clone(),
             faults: faults.clone(),
+            ip: ip.to_owned(),
+            token: token.map(str::to_owned),
         };
         let task = tokio::spawn(async move {
             for node in nodes.iter().cycle() {
                 // The end of a session is the fault of the node, and the next node is asked.
                 let _ = session.run(*node).await;
-                sleep(PAUSE).await;
+                sleep(pause).await;
             }
         });
         ConfigurationListener { texts, faults, task }
@@ -75,13 +88,18 @@ impl Drop for ConfigurationListener {
 }
 
 struct Session {
+    ip: String,
+    token: Option<String>,
     texts: Arc<Mutex<BTreeMap<String, Text>>>,
     faults: Arc<Mutex<Vec<String>>>,
 }
 
 impl Session {
     async fn run(&self, node: SocketAddr) -> Result<()> {
-        let client = timeout(ANSWER, Client::connect(node)).await??;
+        let client = timeout(ANSWER, Client::connect_as(node, &self.ip)).await??;
+        if let Some(token) = &self.token {
+            client.connection().use_token(token);
+        }
         let known = self.texts.lock().clone();
         let contexts: Vec<Value> = known
             .iter()

@@ -26,6 +26,7 @@
 //! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
 //! | [`faulty_disk`], [`wall_clock`] | a disk that can hang or be full; a wall clock that can be set |
 //! | [`link_proxy`] | a proxy between two members or sites that can delay, limit, cut, pause and refuse connections |
+//! | [`isolation`], [`network`] | machines in network namespaces; cuts between them |
 //! | [`two_sites`] | two clusters that read each other over a slow link |
 //! | [`client_program`] | an official SDK as a child process |
 //! | [`flood`], [`cpu_quota`] | more queries than a node with little CPU time can serve |
@@ -65,10 +66,12 @@ pub mod flood;
 pub mod http;
 pub mod http2_frames;
 pub mod identity_providers;
+pub mod isolation;
 pub mod latency_probe;
 pub mod link_proxy;
 pub mod list_watch;
 pub mod model;
+pub mod network;
 pub mod node;
 pub mod ports;
 mod preload;

@@ -45,6 +45,7 @@ struct Shared {
     shrinks: AtomicU64,
     last_end: Mutex<Option<String>>,
     pause: Duration,
+    retry_pause: Mutex<Duration>,
     health_timeout: Duration,
     token: Option<String>,
 }
@@ -119,6 +120,7 @@ impl SdkClient {
             shrinks: AtomicU64::new(0),
             last_end: Mutex::default(),
             pause,
+            retry_pause: Mutex::new(RETRY),
             health_timeout,
             token,
         });
@@ -126,6 +128,11 @@ impl SdkClient {
         let client = SdkClient { shared, task };
         client.session().await;
         client
+    }
+
+    /// Sets the pause after each round through all servers. Official SDKs back off in a long outage.
+    pub fn set_retry_pause(&self, pause: Duration) {
+        *self.shared.retry_pause.lock() = pause;
     }
 
     /// Registers one instance now and after each reconnect.
@@ -270,7 +277,8 @@ impl Shared {
             let named = named.and_then(|named| self.servers.iter().position(|server| *server == named));
             at = named.unwrap_or(at + 1);
             if at % self.servers.len() == first % self.servers.len() {
-                sleep(RETRY).await;
+                let pause = *self.retry_pause.lock();
+                sleep(pause).await;
             }
         }
     }

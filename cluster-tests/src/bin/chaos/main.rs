@@ -17,7 +17,6 @@ mod expected_lists;
 mod figures;
 mod findings;
 mod gray;
-mod network;
 mod partitions;
 mod providers;
 mod report;
@@ -30,6 +29,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::Cluster;
+use cluster_tests::network::Namespaces;
 
 use checker::{Checker, exact_everywhere};
 use consumers::Consumer;
@@ -37,7 +37,6 @@ use convergence::Convergence;
 use expected_lists::{ExpectedLists, Protocol, ServiceId};
 use findings::{Fault, Findings, N_NODES, Outcome};
 use gray::{FLOODS, GRAY_FAILURES, GrayFailure};
-use network::Namespaces;
 use partitions::{PARTITIONS, Partition};
 use providers::{Provider, Role, World, all_registered};
 use scenarios::{SCENARIOS, Scenario, Stage};

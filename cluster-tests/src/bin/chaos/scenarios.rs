@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::network::Namespaces;
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, Http, Node, binary};
 use futures_util::future::join_all;
@@ -15,7 +16,6 @@ use crate::convergence::Convergence;
 use crate::departures::DeathLimits;
 use crate::equality::become_equal;
 use crate::findings::{Fault, Measure};
-use crate::network::Namespaces;
 use crate::providers::{Provider, Wish, World, all_registered};
 
 /// Time in which a node must end after SIGTERM.

@@ -3,36 +3,14 @@
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use cluster_tests::daemon::{Daemon, unpacked};
 use cluster_tests::ports::{HTTP, Place};
-use cluster_tests::{Node, always, binary, speed};
+use cluster_tests::{Node, always, isolation, speed};
 use tempfile::TempDir;
 
 /// Set for the test process inside the namespaces.
 const INSIDE: &str = "CLUSTER_TESTS_IN_NAMESPACE";
-/// Makes the machines 1 to 4 on a bridge that leads nowhere else, and runs its arguments.
-const NETWORK: &str = r#"
-mount -t tmpfs none /run
-echo 'nameserver 10.77.0.53' >/run/resolv.conf
-echo 'hosts: dns' >/run/nsswitch.conf
-resolver=$(readlink -m /etc/resolv.conf)
-case $resolver in /run/*) mkdir -p "${resolver%/*}" && touch "$resolver" ;; esac
-mount --bind /run/resolv.conf /etc/resolv.conf
-mount --bind /run/nsswitch.conf /etc/nsswitch.conf
-ip link set lo up
-ip link add switch up type bridge
-ip address add 10.77.0.53/24 dev switch
-for n in 1 2 3 4; do
-  ip netns add machine-$n
-  ip link add port-$n up master switch type veth peer name eth0 netns machine-$n
-  ip -n machine-$n address add 10.77.0.$n/24 dev eth0
-  ip -n machine-$n address add 2001:db8::$n/64 dev eth0 nodad
-  ip -n machine-$n link set eth0 up
-  ip -n machine-$n link set lo up
-done
-exec "$@"
-"#;
 
 /// Starts the present test again inside the network, and runs `test` there with a directory for the nodes.
 async fn isolated(test: impl AsyncFnOnce(&TempDir) -> Result<()>) -> Result<()> {
@@ -40,31 +18,7 @@ async fn isolated(test: impl AsyncFnOnce(&TempDir) -> Result<()>) -> Result<()> 
         return test(&tempfile::tempdir()?).await;
     }
     unpacked().await?;
-    let status = tokio::process::Command::new("unshare")
-        .args([
-            "--net",
-            "--mount",
-            "--pid",
-            "--fork",
-            "--kill-child",
-            "--mount-proc",
-            "sh",
-            "-ec",
-            NETWORK,
-            "sh",
-        ])
-        .arg(std::env::current_exe()?)
-        .args(["--ignored", "--nocapture", "--exact"])
-        .arg(
-            std::thread::current()
-                .name()
-                .filter(|name| name.contains("::"))
-                .context("the test has no name")?,
-        )
-        .env(INSIDE, "1")
-        .env("ROLLCALL_BIN", binary::rollcall())
-        .status()
-        .await?;
+    let status = isolation::rerun()?.env(INSIDE, "1").status().await?;
     ensure!(status.success(), "{status}");
     Ok(())
 }
@@ -94,7 +48,7 @@ fn start(dir: &TempDir, pod: usize, machine: u8, flags: &str) -> Node {
         host: ip.to_string(),
         ip,
         port: HTTP,
-        namespace: Some(format!("machine-{machine}")),
+        namespace: Some(format!("machine-{}", machine - 1)),
     };
     let flags =
         format!("--bind 0.0.0.0 --config ../secret.toml --expected-members 3 --busy-after 0s {flags}");

@@ -13,11 +13,11 @@ mod scripts;
 mod stage;
 
 use cluster_tests::Cluster;
+use cluster_tests::network::Namespaces;
 
 pub(crate) use self::scripts::{FLOODS, GRAY_FAILURES, GrayFailure};
 use self::stage::Stage;
 use crate::findings::{Fault, Findings, N_NODES, Outcome};
-use crate::network::Namespaces;
 
 /// Runs a scenario on new nodes. `fleets` are the Java programs, as `NAME=PROGRAM ARGUMENT...`.
 pub(crate) async fn perform(failure: GrayFailure, network: &Namespaces, fleets: &[String]) -> Outcome {

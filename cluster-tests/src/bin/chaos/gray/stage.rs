@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::command_line::rollcall;
+use cluster_tests::network::Namespaces;
 use cluster_tests::{Cluster, Http, Node, Service};
 use futures_util::future::join_all;
 use serde_json::Value;
@@ -11,7 +12,6 @@ use tokio::time::{Instant, sleep};
 
 use crate::findings::{Fault, Findings};
 use crate::gray::programs::{Fleet, NAME};
-use crate::network::Namespaces;
 
 /// Time between two checks.
 pub(super) const PAUSE: Duration = Duration::from_millis(500);

@@ -1,4 +1,4 @@
-//! Drops packets between nodes in network namespaces. `scripts/chaos.sh` creates the namespaces.
+//! Drops packets between nodes in network namespaces. `scripts/chaos.sh` or [`crate::isolation`] creates them.
 //!
 //! A wrong neighbour entry drops the packets: the sender uses a hardware address that does not exist. So the cut is
 //! silent and in one direction only, and packets of the load still pass, because they come from another address.
@@ -15,7 +15,7 @@ const DEVICE: &str = "eth0";
 
 /// The network namespaces of the nodes.
 #[derive(Clone, Debug)]
-pub(crate) struct Namespaces {
+pub struct Namespaces {
     nodes: Vec<(String, IpAddr)>,
 }
 
@@ -24,7 +24,7 @@ impl Namespaces {
     ///
     /// # Errors
     /// The text has another form.
-    pub(crate) fn read(text: &str, n_nodes: u8) -> Result<Self> {
+    pub fn read(text: &str, n_nodes: u8) -> Result<Self> {
         let (name, network) = text.split_once('=').context("namespaces are NAME=A.B.C")?;
         let nodes = (0..n_nodes).map(|i| {
             let ip: Ipv4Addr = format!("{network}.{}", i + 1).parse()?;
@@ -35,7 +35,7 @@ impl Namespaces {
     }
 
     /// Name and address of each namespace.
-    pub(crate) fn all(&self) -> &[(String, IpAddr)] {
+    pub fn all(&self) -> &[(String, IpAddr)] {
         &self.nodes
     }
 
@@ -43,7 +43,7 @@ impl Namespaces {
     ///
     /// # Errors
     /// The system refuses the change.
-    pub(crate) fn cut(&self, from: usize, to: usize) -> Result<()> {
+    pub fn cut(&self, from: usize, to: usize) -> Result<()> {
         self.neighbour(from, to, &["replace"], &["lladdr", NOBODY, "nud", "permanent"])
     }
 
@@ -51,7 +51,7 @@ impl Namespaces {
     ///
     /// # Errors
     /// The system refuses the change.
-    pub(crate) fn heal(&self, from: usize, to: usize) -> Result<()> {
+    pub fn heal(&self, from: usize, to: usize) -> Result<()> {
         self.neighbour(from, to, &["del"], &[])
     }
 
@@ -71,7 +71,7 @@ impl Namespaces {
     ///
     /// # Errors
     /// The system refuses the change.
-    pub(crate) fn drop_around(&self, node: usize, n_bytes: usize) -> Result<()> {
+    pub fn drop_around(&self, node: usize, n_bytes: usize) -> Result<()> {
         let others = (0..self.nodes.len()).filter(|other| *other != node);
         for (from, to) in others.flat_map(|other| [(node, other), (other, node)]) {
             let rule = format!("ip saddr {} meta length > {n_bytes} drop", self.nodes[from].1);
@@ -89,7 +89,7 @@ impl Namespaces {
     ///
     /// # Errors
     /// The system refuses the change.
-    pub(crate) fn stop_dropping(&self) -> Result<()> {
+    pub fn stop_dropping(&self) -> Result<()> {
         (0..self.nodes.len()).try_for_each(|node| self.nft(node, "add table ip chaos; delete table ip chaos"))
     }
 

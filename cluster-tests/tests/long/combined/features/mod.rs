@@ -1,0 +1,47 @@
+//! The applications. Each feature sets itself up, tells its judge so, and then checks what it holds until the run ends.
+
+mod configurations;
+mod drain;
+mod providers;
+mod readers;
+mod rollouts;
+
+use anyhow::Result;
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
+
+use super::judge::Judge;
+use super::stage::Stage;
+
+pub(super) struct Feature {
+    pub(super) name: &'static str,
+    pub(super) run: for<'a> fn(&'a Stage, &'a Judge<'a>) -> LocalBoxFuture<'a, Result<()>>,
+}
+
+macro_rules! feature {
+    ($name:literal, $run:path $(, $argument:expr)?) => {
+        Feature {
+            name: $name,
+            run: |stage, judge| $run(stage, judge $(, $argument)?).boxed_local(),
+        }
+    };
+}
+
+pub(super) const FEATURES: &[Feature] = &[
+    feature!("gRPC providers", providers::ephemeral, providers::Protocol::Grpc),
+    feature!("HTTP providers", providers::ephemeral, providers::Protocol::Http),
+    feature!("persistent instances by host name", providers::persistent),
+    feature!("subscribers", readers::subscribers),
+    feature!("DNS reader", readers::dns),
+    feature!("remote subscriber", readers::remote),
+    feature!("drained namespace", drain::callers),
+    feature!("listeners", configurations::listeners),
+    feature!("listeners with a secret", configurations::listeners_with_secret),
+    feature!("new processes", configurations::new_processes),
+    feature!("history of a key", configurations::key_history),
+    feature!("bad rollout, shared addresses", rollouts::bad, rollouts::SHARED),
+    feature!("the same with instances", rollouts::bad, rollouts::REGISTERED),
+    feature!("the same with a supervisor", rollouts::bad, rollouts::SUPERVISED),
+    feature!("the same at own addresses", rollouts::bad, rollouts::APART),
+    feature!("good rollout", rollouts::good),
+];
