@@ -1,5 +1,6 @@
 //! Sends all clients away from a member that cannot serve them well, some in each step.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rollcall_core::Millis;
@@ -15,6 +16,32 @@ use crate::turn::Turn;
 pub(super) const BATCH_INTERVAL: Millis = Millis(1_000);
 /// Largest number of clients to ask in one step.
 const MOST_IN_STEP: usize = 1_000;
+/// Time in which a client that has come during the fault finishes its first requests.
+const NEWCOMER_DELAY: Millis = Millis(3_000);
+/// Largest number of remembered origins. Beyond it, each new connection counts as a return.
+const MAX_ORIGINS: usize = 100_000;
+
+/// What stays the same when a client connects again.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Origin {
+    ip: SmolStr,
+    is_naming: bool,
+}
+
+impl Origin {
+    fn of(connection: &Connection) -> Self {
+        Origin {
+            ip: connection.info.client_ip.clone(),
+            is_naming: connection.info.is_naming,
+        }
+    }
+}
+
+/// When connections of one origin were asked to move.
+struct Asked {
+    first: Millis,
+    last: Millis,
+}
 
 /// The requests to move during one fault.
 pub(super) struct Evacuation {
@@ -24,6 +51,8 @@ pub(super) struct Evacuation {
     /// Number of clients to ask in one step, so that all are asked in time.
     n_in_step: usize,
     n_asked: usize,
+    /// Those that were asked within the last rest.
+    origins: BTreeMap<Origin, Asked>,
 }
 
 impl Evacuation {
@@ -40,11 +69,22 @@ impl Evacuation {
             n_steps: (context.config.orphan_unreachable.0 / 2 / BATCH_INTERVAL.0).max(1) as usize,
             n_in_step: 0,
             n_asked: 0,
+            origins: BTreeMap::new(),
         }
     }
 
+    /// False for a client that may have stayed or come back after a request, and so may reach no other member.
+    fn is_newcomer(&self, connection: &Connection) -> bool {
+        connection.asked_to_move().is_none()
+            && match self.origins.get(&Origin::of(connection)) {
+                Some(asked) => connection.last_come_or_asked() < asked.first,
+                None => self.origins.len() < MAX_ORIGINS,
+            }
+    }
+
     /// Asks some clients to move to the `targets` in turn, after the fault has `lasted` so long.
-    /// Clients from before the fault are asked at once, the others after a `rest`. Returns the number of requests.
+    /// Clients from before the fault are asked at once, newcomers soon, and the others after a `rest`. Returns the number of
+    /// requests.
     pub(super) fn step(
         &mut self,
         targets: &[&SmolStr],
@@ -60,19 +100,35 @@ impl Evacuation {
             .min(MOST_IN_STEP);
         self.n_in_step = self.n_in_step.max(n_now);
         let now = turn.now.mono;
+        self.origins.retain(|_, asked| now.since(asked.last) < rest);
         let may_go = |connection: &Arc<Connection>| {
             let stayed = now.since(connection.last_come_or_asked());
-            connection.info.is_sdk && (stayed > lasted || stayed >= rest)
+            let delay = if self.is_newcomer(connection) {
+                NEWCOMER_DELAY
+            } else {
+                rest
+            };
+            connection.info.is_sdk && (stayed > lasted || stayed >= delay)
         };
         let n_before = self.n_asked;
-        let going = self
+        let going: Vec<_> = self
             .connections
             .all()
             .into_iter()
             .filter(may_go)
-            .take(self.n_in_step);
+            .take(self.n_in_step)
+            .collect();
         let targets = targets.iter().cycle().skip(n_before % targets.len().max(1));
-        for (connection, to) in going.zip(targets) {
+        for (connection, to) in going.iter().zip(targets) {
+            if self.origins.len() < MAX_ORIGINS {
+                let asked = self.origins.entry(Origin::of(connection));
+                asked
+                    .or_insert(Asked {
+                        first: now,
+                        last: now,
+                    })
+                    .last = now;
+            }
             self.n_asked += usize::from(self.requests.ask_one(connection.id, Some((*to).clone()), turn));
         }
         self.n_asked - n_before

@@ -20,7 +20,7 @@ use crate::turn::Turn;
 const IMPAIRED_AFTER: Millis = Millis::secs(5);
 /// The same before clients move. Members that have fallen behind together have told each other by then.
 const EVACUATION_DELAY: Millis = Millis::secs(10);
-/// Time after which a client that has come meanwhile, or has stayed, is asked to move. It has old configurations until then.
+/// Time after which a client that has come back, or has stayed, is asked again. It has old configurations until then.
 const MOVE_BACKOFF: Millis = Millis::secs(30);
 
 /// Acts while this member's copy of the store is behind.

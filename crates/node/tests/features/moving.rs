@@ -137,6 +137,7 @@ impl Fleet {
     fn connect(&mut self, n: usize, at: usize) {
         let info = ConnectionInfo {
             text_id: format!("{n}").into(),
+            client_ip: format!("10.2.{}.{}", n / 256, n % 256).into(),
             remote_ip: "10.1.0.1".into(),
             is_naming: true,
             is_sdk: true,
@@ -502,6 +503,18 @@ fn in_minority(fleet: &Fleet) -> Vec<bool> {
         .flatten()
         .map(|node| node.minority.is_here())
         .collect()
+}
+
+#[test]
+fn a_client_that_starts_at_a_minority_is_sent_on_within_seconds() {
+    let mut fleet = Fleet::new(3, |_| {});
+    fleet.add_clients(2, 3);
+    fleet.run(MINUTE);
+    fleet.cut.insert(2);
+    fleet.run(20_000);
+    fleet.add_clients(2, 1);
+    fleet.run(6_000);
+    assert_eq!(fleet.counts(), [2, 2, 0]);
 }
 
 /// The node that is cut off from two others sends its clients to them in turn, one after the other, in time for nobody to
