@@ -332,8 +332,9 @@ impl Responder {
         if !self.node.is_complete() {
             return Err(NodeError::NotReady);
         }
-        let may_lack_names =
-            self.node.serving_source() == ServingSource::Nothing || self.node.lists.awaits_store();
+        let may_lack_names = self.node.serving_source() == ServingSource::Nothing
+            || self.node.lists.awaits_store()
+            || self.node.rights().refuses_all_clients();
         let (service, otherwise) = match name {
             AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),
             _ => (None, Subject::Public),

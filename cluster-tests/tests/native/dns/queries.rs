@@ -69,3 +69,15 @@ async fn a_name_follows_its_instances_at_another_node_and_an_unknown_name_does_n
     resolves(server, "other.nacos.", ResponseCode::NXDomain, &[]).await;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_cluster_that_awaits_its_accounts_denies_no_name() -> Result<()> {
+    let cluster = with_dns(1).flag("--auth", "on").start().await;
+    cluster.all_vote().await;
+    let node = cluster.node(0);
+    node.operator().eventually_publish("g", "ready", "yes").await;
+    resolves(dns_address(node), "orders.nacos.", ResponseCode::ServFail, &[]).await;
+    node.operator().add_user("shop", &[]).await?;
+    resolves(dns_address(node), "orders.nacos.", ResponseCode::NXDomain, &[]).await;
+    Ok(())
+}

@@ -72,6 +72,12 @@ impl Rights {
         self.accounts.load().is_some()
     }
 
+    /// True when clients need a login, and there is no account, as before a restore. No provider can have registered then.
+    pub fn refuses_all_clients(&self) -> bool {
+        let is_empty = |all: &Accounts| all.users.is_empty() && all.machines.is_empty();
+        self.login == Login::On && self.accounts.load().as_deref().is_some_and(is_empty)
+    }
+
     /// True for a caller whose user or machine token exists, also if it is locked.
     pub(crate) fn knows(&self, identity: &Identity) -> bool {
         match (identity, &*self.accounts.load()) {
