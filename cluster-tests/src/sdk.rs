@@ -44,10 +44,31 @@ struct Shared {
     lost: Mutex<BTreeSet<String>>,
     shrinks: AtomicU64,
     last_end: Mutex<Option<String>>,
+    habits: Habits,
+}
+
+#[derive(Debug)]
+struct Habits {
+    /// After the end of a session.
     pause: Duration,
-    retry_pause: Mutex<Duration>,
+    /// After each round through all servers.
+    backoff: Duration,
     health_timeout: Duration,
     token: Option<String>,
+    /// The address that the client states.
+    ip: String,
+}
+
+impl Habits {
+    fn patient(token: Option<&str>) -> Self {
+        Habits {
+            pause: Duration::ZERO,
+            backoff: RETRY,
+            health_timeout: speed::deadline(HEALTH_CHECK),
+            token: token.map(str::to_owned),
+            ip: "127.0.0.1".into(),
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -72,42 +93,36 @@ impl SdkClient {
     /// As [`SdkClient::start`], with a pause before it connects to the next server. Official SDKs need up to some
     /// seconds until they have registered again.
     pub async fn with_pause(servers: Vec<SocketAddr>, first: usize, pause: Duration) -> Self {
-        Self::connect(servers, first, pause, HEALTH_CHECK, None).await
+        let habits = Habits {
+            pause,
+            health_timeout: HEALTH_CHECK,
+            ..Habits::patient(None)
+        };
+        Self::connect(servers, first, habits).await
     }
 
     /// As [`SdkClient::start`], for tests in which no server hangs. A slow machine does not make this client close its
     /// connection, which would end its instances.
     pub async fn patient(servers: Vec<SocketAddr>, first: usize) -> Self {
-        Self::connect(
-            servers,
-            first,
-            Duration::ZERO,
-            speed::deadline(HEALTH_CHECK),
-            None,
-        )
-        .await
+        Self::connect(servers, first, Habits::patient(None)).await
     }
 
     /// As [`SdkClient::patient`], for a cluster with logins.
     pub async fn with_token(servers: Vec<SocketAddr>, first: usize, token: &str) -> Self {
-        let health_timeout = speed::deadline(HEALTH_CHECK);
-        Self::connect(
-            servers,
-            first,
-            Duration::ZERO,
-            health_timeout,
-            Some(token.to_owned()),
-        )
-        .await
+        Self::connect(servers, first, Habits::patient(Some(token))).await
     }
 
-    async fn connect(
-        servers: Vec<SocketAddr>,
-        first: usize,
-        pause: Duration,
-        health_timeout: Duration,
-        token: Option<String>,
-    ) -> Self {
+    /// The same for a client that says that it is at `ip`, and pauses for `backoff` after each round through all servers.
+    pub async fn start_as(servers: Vec<SocketAddr>, ip: &str, token: &str, backoff: Duration) -> Self {
+        let habits = Habits {
+            backoff,
+            ip: ip.into(),
+            ..Habits::patient(Some(token))
+        };
+        Self::connect(servers, 0, habits).await
+    }
+
+    async fn connect(servers: Vec<SocketAddr>, first: usize, habits: Habits) -> Self {
         let shared = Arc::new(Shared {
             servers,
             wanted: Mutex::default(),
@@ -119,20 +134,12 @@ impl SdkClient {
             lost: Mutex::default(),
             shrinks: AtomicU64::new(0),
             last_end: Mutex::default(),
-            pause,
-            retry_pause: Mutex::new(RETRY),
-            health_timeout,
-            token,
+            habits,
         });
         let task = tokio::spawn(Arc::clone(&shared).run(first));
         let client = SdkClient { shared, task };
         client.session().await;
         client
-    }
-
-    /// Sets the pause after each round through all servers. Official SDKs back off in a long outage.
-    pub fn set_retry_pause(&self, pause: Duration) {
-        *self.shared.retry_pause.lock() = pause;
     }
 
     /// Registers one instance now and after each reconnect.
@@ -272,21 +279,20 @@ impl Shared {
             };
             *self.last_end.lock() = Some(format!("{server}: {end}"));
             if self.current.send_replace(None).is_some() {
-                sleep(self.pause).await;
+                sleep(self.habits.pause).await;
             }
             let named = named.and_then(|named| self.servers.iter().position(|server| *server == named));
             at = named.unwrap_or(at + 1);
             if at % self.servers.len() == first % self.servers.len() {
-                let pause = *self.retry_pause.lock();
-                sleep(pause).await;
+                sleep(self.habits.backoff).await;
             }
         }
     }
 
     /// Runs one session, from its connection to its end. Returns the next server if the node named one.
     async fn serve(&self, server: SocketAddr) -> Result<Option<SocketAddr>> {
-        let client = Arc::new(Client::connect(server).await?);
-        if let Some(token) = &self.token {
+        let client = Arc::new(Client::connect_as(server, &self.habits.ip).await?);
+        if let Some(token) = &self.habits.token {
             client.connection().use_token(token);
         }
         let (rows, subscriptions) = {
@@ -317,7 +323,7 @@ impl Shared {
                 Err(_) => {
                     let nothing = json!({});
                     let alive = client.send("HealthCheckRequest", &nothing);
-                    timeout(self.health_timeout, alive).await??.accepted()?;
+                    timeout(self.habits.health_timeout, alive).await??.accepted()?;
                 }
             }
         }

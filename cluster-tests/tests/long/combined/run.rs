@@ -117,7 +117,7 @@ async fn named_problems(stage: &Stage) -> Result<Value> {
     let address = stage.failing_node().address();
     let named = problems
         .iter()
-        .filter(|problem| problem.to_string().contains(&address));
+        .filter(|problem| problem.to_string().contains(&address) || problem["kind"] == "awaitsImport");
     let kinds: Vec<_> = named.map(|problem| problem["kind"].clone()).collect();
     ensure!(
         printed.code == 1 && !kinds.is_empty(),

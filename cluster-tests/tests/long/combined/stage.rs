@@ -26,6 +26,8 @@ pub(super) const N_MEMBERS: usize = 3;
 pub(super) const DNS_PORT: u16 = 8600;
 /// The second namespace of both sites.
 pub(super) const DRAINED: &str = "drained";
+/// The address of applications that only read.
+pub(super) const CALLER: &str = "127.5.0.1";
 /// Time that SDKs give a request.
 pub(super) const REQUEST_TIMEOUT: Duration = secs(3);
 
@@ -98,7 +100,7 @@ pub(super) struct Site {
     /// Of a user with a password.
     login_token: String,
     pub(super) machine_token: String,
-    /// For each node, with the machine token.
+    /// For each node, with the token of that user.
     http: Vec<Http>,
     settings: NamedTempFile,
 }
@@ -128,7 +130,7 @@ impl Site {
         let http = cluster
             .nodes()
             .iter()
-            .map(|node| node.http().with_token(&machine_token));
+            .map(|node| node.http().with_token(&login_token));
         Ok(Site {
             name,
             http: http.collect(),
@@ -222,10 +224,8 @@ impl Site {
             .collect()
     }
 
-    pub(super) async fn sdk_client(&self, first: usize) -> SdkClient {
-        let client = SdkClient::with_token(self.servers(first), 0, &self.login_token).await;
-        client.set_retry_pause(secs(2));
-        client
+    pub(super) async fn sdk_client(&self, first: usize, ip: &str) -> SdkClient {
+        SdkClient::start_as(self.servers(first), ip, &self.login_token, secs(2)).await
     }
 
     pub(super) fn listener(&self, first: usize, ip: &str, data_id: &str) -> ConfigurationListener {

@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::time::{sleep, timeout};
 
 use crate::combined::judge::Judge;
-use crate::combined::stage::{N_MEMBERS, REQUEST_TIMEOUT, Stage};
+use crate::combined::stage::{CALLER, N_MEMBERS, REQUEST_TIMEOUT, Stage};
 use crate::combined::timeline::{TICK, after, secs, until};
 
 const NOT_FOUND: i64 = 300;
@@ -111,7 +111,7 @@ async fn listen(counter: &Counter<'_>, judge: &Judge<'_>, rest: &str) -> Result<
         secs(0)
     };
     let each = (0..N_MEMBERS).map(|first| async move {
-        let listener = stage.west.listener(first, "127.5.0.1", data_id);
+        let listener = stage.west.listener(first, CALLER, data_id);
         let content = || listener.text(data_id).unwrap_or_default();
         until(|| !content().is_empty() || stage.timeline.began.get().is_some()).await;
         judge.is_set_up.set(true);

@@ -19,8 +19,8 @@ pub(super) async fn callers(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
         west, east, timeline, ..
     } = stage;
     let service = &Service::new("billing").namespace(DRAINED);
-    let western = join_all((0..N_MEMBERS).map(|first| west.sdk_client(first))).await;
-    let eastern = east.sdk_client(0).await;
+    let western = join_all((0..N_MEMBERS).map(|first| west.sdk_client(first, AT_WEST))).await;
+    let eastern = east.sdk_client(0, AT_EAST).await;
     let all = || western.iter().chain([&eastern]);
     western[stage.victim]
         .register(service, &Instance::at(AT_WEST, 8080))

@@ -106,7 +106,11 @@ impl Provider<'_> {
 
     async fn stay_connected(&self) {
         self.stage.ledger.starts(&self.instance.ip, self.service, secs(0));
-        let client = self.stage.west.sdk_client(self.first_node).await;
+        let client = self
+            .stage
+            .west
+            .sdk_client(self.first_node, &self.instance.ip)
+            .await;
         while client.register(self.service, &self.instance).await.is_err() {
             sleep(secs(1)).await;
         }

@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::combined::judge::Judge;
 use crate::combined::ledger::{Reader, usable};
-use crate::combined::stage::{DNS_PORT, N_MEMBERS, Stage};
+use crate::combined::stage::{CALLER, DNS_PORT, N_MEMBERS, Stage};
 use crate::combined::timeline::{TICK, secs};
 
 /// One subscriber, which begins at this node of its site.
@@ -26,7 +26,7 @@ pub(super) async fn watch(
 ) -> Result<()> {
     let is_local = reader == Reader::Local;
     let site = if is_local { &stage.west } else { &stage.east };
-    let client = site.sdk_client(first).await;
+    let client = site.sdk_client(first, CALLER).await;
     for service in services {
         client.subscribe(service).await?;
     }
@@ -54,7 +54,7 @@ pub(super) async fn subscribers(stage: &Stage, judge: &Judge<'_>) -> Result<()> 
 /// East has an instance of the first service, which west tops up, and none of the others.
 pub(super) async fn remote(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     let (shared, borrowed) = stage.services.split_at(1);
-    let own = stage.east.sdk_client(0).await;
+    let own = stage.east.sdk_client(0, CALLER).await;
     own.register(&shared[0], &Instance::at("127.3.0.1", 8080)).await?;
     let rule = format!(
         "fallbacks set {} --to public@west --min-instances 99",

@@ -152,7 +152,7 @@ impl<'a> Fleet<'a> {
         );
         let listener = stage.west.listener(stage.victim, &ip, data_id);
         let registration = async {
-            let client = stage.west.sdk_client(stage.victim).await;
+            let client = stage.west.sdk_client(stage.victim, &ip).await;
             let instance = Instance::at(&ip, 8080 + u16::try_from(number).unwrap_or_default());
             while client.register(&Service::new(data_id), &instance).await.is_err() {
                 sleep(secs(1)).await;
