@@ -26,6 +26,7 @@ const GONE: Limits = Limits {
     grace: secs(15),
     has_old_lists: false,
     has_old_store: false,
+    revives_dead: false,
     is_outage: false,
     loses_lists: false,
     pauses_rollouts: false,
@@ -73,7 +74,10 @@ pub(super) const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "cut-off",
-        limits: SILENT,
+        limits: Limits {
+            revives_dead: true,
+            ..SILENT
+        },
         run: |stage, hold| cut_off(stage, hold).boxed_local(),
     },
     Failure {

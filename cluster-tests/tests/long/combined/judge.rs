@@ -2,12 +2,23 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
 use super::timeline::Timeline;
+
+/// The context of an error that "Known limits" of `guarantees.md` describes.
+#[derive(Debug)]
+pub(super) struct KnownLimit;
+
+impl fmt::Display for KnownLimit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a known limit")
+    }
+}
 
 /// One cell of the table.
 #[derive(Default, Serialize, Deserialize)]
@@ -78,7 +89,7 @@ impl<'a> Judge<'a> {
             self.log(&format!("{application} is wrong: {error:#}"));
             Instant::now()
         });
-        if is_limit {
+        if is_limit || error.is::<KnownLimit>() {
             self.outcome.borrow_mut().has_met_limit = true;
         } else {
             self.fail(application, &format!("{error:#}"));

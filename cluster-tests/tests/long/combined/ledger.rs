@@ -4,9 +4,10 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use cluster_tests::{List, Service};
 
+use super::judge::KnownLimit;
 use super::timeline::{RECOVERY, Timeline, secs};
 
 /// Time after which a silent site no longer tops a list up, and in which its reader tries other URLs.
@@ -80,6 +81,7 @@ impl Ledger {
         let recovery = if is_remote { RECOVERY } else { secs(0) };
         let may_lack =
             reader == Reader::ToppedUp && timeline.limits.is_outage && timeline.is_within(RECOVERY);
+        let mut result = Ok(());
         let providers = self.0.borrow();
         for (host, provider) in providers.iter().filter(|(_, one)| one.service == service.name) {
             if let Some(died) = provider.died {
@@ -88,11 +90,11 @@ impl Ledger {
                     Reader::ToppedUp => now > timeline.deadline(died, limit),
                     _ => timeline.is_due(died, limit, recovery, now),
                 };
-                ensure!(
-                    !is_due || !hosts.contains(host),
-                    "has {host}, dead since {}",
-                    timeline.show(died)
-                );
+                if is_due && hosts.contains(host) {
+                    let error = anyhow!("has {host}, dead since {}", timeline.show(died));
+                    ensure!(timeline.may_revive(died, provider.timeout), error);
+                    result = Err(error.context(KnownLimit));
+                }
             } else if let Some(since) = provider.acknowledged {
                 let is_due =
                     (provider.is_established || timeline.is_due(since, delay, recovery, now)) && !may_lack;
@@ -103,7 +105,7 @@ impl Ledger {
                 );
             }
         }
-        Ok(())
+        result
     }
 }
 

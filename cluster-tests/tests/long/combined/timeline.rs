@@ -29,6 +29,8 @@ pub(super) struct Limits {
     pub(super) has_old_lists: bool,
     /// The failed node may serve old configurations, and keeps its listeners for up to a minute.
     pub(super) has_old_store: bool,
+    /// An instance with heartbeats that has died during the failure may get one more timeout after it.
+    pub(super) revives_dead: bool,
     /// No node serves until the repair.
     pub(super) is_outage: bool,
     /// Local lists lack instances until their providers have registered again.
@@ -80,6 +82,14 @@ impl Timeline {
 
     pub(super) fn is_failed_node_behind(&self) -> bool {
         self.is_within(CATCH_UP)
+    }
+
+    pub(super) fn may_revive(&self, died: Instant, timeout: Duration) -> bool {
+        let failure = self.began.get().zip(self.repaired.get());
+        self.limits.revives_dead
+            && !timeout.is_zero()
+            && failure.is_some_and(|(began, repaired)| (began..repaired).contains(&died))
+            && self.is_within(timeout + SLACK)
     }
 
     pub(super) fn are_lists_lost(&self) -> bool {
