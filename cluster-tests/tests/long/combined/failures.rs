@@ -140,6 +140,8 @@ async fn pause(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     stage.failing_node().freeze();
     hold.await;
     stage.failing_node().thaw();
+    stage.west.cluster.ready().await;
+    stage.failing_node().ready().await;
     Ok(())
 }
 

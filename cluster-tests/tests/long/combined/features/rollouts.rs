@@ -225,6 +225,15 @@ impl<'a> Fleet<'a> {
         let mut is_first_try = true;
         while self.call(Method::GET, "rollout", None).await.is_err() {
             let attempt = async {
+                // A process that is still reconnecting would later share the unit of its neighbour.
+                let preview = self
+                    .call(Method::POST, "rollout/preview", Some(json!({})))
+                    .await?;
+                ensure!(
+                    preview["listeners"] == N_PROCESSES,
+                    "{} listen",
+                    preview["listeners"]
+                );
                 let present = self.call(Method::GET, "configuration", None).await?;
                 let body = json!({"content": content, "baseVersion": present["version"], "plan": plan});
                 self.call(Method::POST, "rollout", Some(body)).await
