@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::LogIdOptionExt;
-use tokio::sync::Mutex;
+use parking_lot::Mutex;
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::error::StoreError;
@@ -23,8 +24,9 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(25);
 /// Asks the leader how far the log is committed. Calls that come at the same time share one request.
 #[derive(Debug, Default)]
 pub(crate) struct CatchingUp {
-    /// The last attempt: when it began, and its result. Held during an attempt.
-    last: Mutex<Option<(Instant, Result<(), StoreError>)>>,
+    /// Gets the result of the next attempt. One that has begun may miss what was acknowledged before a call.
+    next: Mutex<watch::Sender<Option<Result<(), StoreError>>>>,
+    wanted: Notify,
 }
 
 impl CatchingUp {
@@ -33,23 +35,26 @@ impl CatchingUp {
     /// # Errors
     /// [`StoreError::NoLeader`].
     pub(crate) async fn run(&self, node: &Arc<RaftNode>) -> Result<(), StoreError> {
-        let result = timeout(CATCH_UP_TIMEOUT, self.share(node)).await;
-        result.unwrap_or_else(|_| Err(node.no_leader()))
+        let mut next = self.next.lock().subscribe();
+        self.wanted.notify_one();
+        let _ = timeout(CATCH_UP_TIMEOUT, next.changed()).await; // Without a result, the value says so.
+        let result = next.borrow().clone();
+        result.unwrap_or_else(|| Err(node.no_leader()))
     }
 
-    /// Takes the result of an attempt that has begun after this call, or makes one.
-    async fn share(&self, node: &Arc<RaftNode>) -> Result<(), StoreError> {
-        let called = Instant::now();
-        let mut last = self.last.lock().await;
-        if let Some((began, result)) = &*last
-            && *began > called
-        {
-            return result.clone();
+    /// Makes the attempts as long as the store runs, so that no caller depends on another one that waits for a busy worker.
+    pub(crate) async fn serve(self: Arc<Self>, node: Arc<RaftNode>) {
+        loop {
+            self.wanted.notified().await;
+            let callers = std::mem::take(&mut *self.next.lock());
+            tokio::select! {
+                biased;
+                () = callers.closed() => {}
+                result = catch_up(&node, Instant::now() + CATCH_UP_TIMEOUT) => {
+                    callers.send_replace(Some(result));
+                }
+            }
         }
-        let began = Instant::now();
-        let result = catch_up(node, began + CATCH_UP_TIMEOUT).await;
-        *last = Some((began, result.clone()));
-        result
     }
 }
 

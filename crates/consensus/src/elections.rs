@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, info};
 
 use crate::messages::{RpcRequest, RpcResponse};
+use crate::peers::AskError;
 use crate::raft_node::{LEADER_LEASE, RaftNode, is_quorum};
 use crate::raft_types::{Membership, NodeId};
 use crate::replication::HEARTBEAT_INTERVAL;
@@ -25,6 +26,8 @@ const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(700);
 const ELECTION_JITTER_MS: u64 = 300;
 /// Added to the election timeout of a member that should let others lead.
 const YIELD_DELAY: Duration = Duration::from_secs(2);
+/// Added instead at a congested member whose leader is gone. An idle member campaigns first, and a write still has time.
+const SHORT_YIELD_DELAY: Duration = Duration::from_millis(500);
 /// Longest time for the response of a voter.
 const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Longest time in which a leader that leaves waits for the next one.
@@ -85,7 +88,7 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
             }
             continue;
         }
-        if node.silence() < election_timeout + YIELD_DELAY && !is_alone && should_yield(&node) {
+        if !is_alone && should_yield(&node, election_timeout).await {
             continue;
         }
         if is_alone || wins_pre_vote(&node, membership, &mut n_vetoes_left).await {
@@ -130,14 +133,31 @@ async fn wins_pre_vote(node: &RaftNode, membership: &Membership, n_vetoes_left: 
     has_quorum
 }
 
-/// True when the lists have dropped this node, or it has just stepped down. It may have the longest log, and would win.
-/// Also true when it is congested or the leader keeps being late, unless that has named it as its successor.
-fn should_yield(node: &RaftNode) -> bool {
-    let has_delays = node.peers.is_congested() || node.heartbeat_gaps.lock().are_irregular(Instant::now());
-    let may_miss_heartbeats = has_delays && !node.is_successor.load(Ordering::Relaxed);
-    may_miss_heartbeats
-        || has_just_stepped_down(node)
-        || node.voter_lists().successors_of(node.id()).next().is_some()
+/// True while this node waits beyond its election timeout.
+async fn should_yield(node: &RaftNode, election_timeout: Duration) -> bool {
+    if node.silence() >= election_timeout + YIELD_DELAY {
+        return false;
+    }
+    // It should not lead, but may have the longest log, and would win.
+    if has_just_stepped_down(node) || node.voter_lists().successors_of(node.id()).next().is_some() {
+        return true;
+    }
+    let is_congested = node.peers.is_congested();
+    let may_miss_heartbeats = is_congested || node.heartbeat_gaps.lock().are_irregular(Instant::now());
+    if !may_miss_heartbeats || node.is_successor.load(Ordering::Relaxed) {
+        return false;
+    }
+    (is_congested && node.silence() < election_timeout + SHORT_YIELD_DELAY) || !is_leader_gone(node).await
+}
+
+/// True when a request to the last leader fails at once, as when its process has ended. A slow leader lets it wait.
+async fn is_leader_gone(node: &RaftNode) -> bool {
+    let Some(leader) = node.metrics().current_leader else {
+        return false;
+    };
+    let harmless = RpcRequest::PreVote(node.log.last());
+    let response = node.peers.ask(leader, harmless, CHECK_INTERVAL).await;
+    matches!(response, Err(AskError::Unreachable(_)))
 }
 
 /// True when this node has tried to step down within the last minute.

@@ -60,7 +60,7 @@ struct Shared {
 
 struct Running {
     node: Arc<RaftNode>,
-    catching_up: CatchingUp,
+    catching_up: Arc<CatchingUp>,
     writes: Writes,
     tasks: Mutex<JoinSet<()>>,
 }
@@ -157,10 +157,17 @@ impl Store {
                 log_conflict::suspend(&node).await;
             }
             let (writes, writing) = Writes::start(node.clone(), random.u64(..));
-            let tasks = Mutex::new(tasks::spawn(&node, writing.boxed(), settings.log_growth, random));
+            let catching_up = Arc::<CatchingUp>::default();
+            let tasks = Mutex::new(tasks::spawn(
+                &node,
+                writing.boxed(),
+                catching_up.clone(),
+                settings.log_growth,
+                random,
+            ));
             let set = self.0.running.set(Some(Running {
                 node,
-                catching_up: CatchingUp::default(),
+                catching_up,
                 writes,
                 tasks,
             }));

@@ -6,6 +6,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use tokio::task::JoinSet;
 
+use crate::catching_up::CatchingUp;
 use crate::raft_node::RaftNode;
 use crate::supervision::{supervise, watch_raft};
 use crate::{
@@ -17,6 +18,7 @@ use crate::{
 pub(crate) fn spawn(
     node: &Arc<RaftNode>,
     writing: BoxFuture<'static, ()>,
+    catching_up: Arc<CatchingUp>,
     log_growth: u64,
     mut random: fastrand::Rng,
 ) -> JoinSet<()> {
@@ -24,6 +26,7 @@ pub(crate) fn spawn(
     let check_texts = node.state.clone().check_texts();
     for (name, task) in [
         ("writes", writing),
+        ("catching up", catching_up.serve(node.clone()).boxed()),
         ("elections", elections::run(node.clone(), random.fork()).boxed()),
         (
             "the reach of the leader",

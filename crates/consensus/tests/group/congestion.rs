@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use rollcall_consensus::Role;
 use tokio::time::{Instant, sleep};
 
+use crate::net::put_once;
 use crate::unreached_leader::group_of;
 
 #[tokio::test(start_paused = true)]
@@ -62,5 +64,42 @@ async fn idle_members_wait_longer_only_for_a_leader_that_keeps_being_late() {
             stays,
             "{n_delays} delays, {calm_seconds} s ago"
         );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_outlasts_the_death_of_a_leader_that_was_late() {
+    for is_congested in [false, true] {
+        let (cluster, leader, others) = group_of(3, 1).await;
+        for _ in 0..2 {
+            cluster.cut(leader, true);
+            sleep(Duration::from_millis(210)).await;
+            cluster.cut(leader, false);
+            sleep(Duration::from_secs(3)).await;
+        }
+        if is_congested {
+            cluster.net.congested.lock().extend(cluster.addresses.clone());
+        }
+        cluster.kill(leader).await;
+        let written = put_once(&cluster.store(others[0]), "a", b"1").await;
+        assert!(written.is_ok(), "congested: {is_congested}, {written:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn readers_on_busy_workers_catch_up_in_one_pass_of_the_queue() {
+    let (cluster, leader, others) = group_of(3, 1).await;
+    for store in [leader, others[0]].map(|node| cluster.store(node)) {
+        let mut readers: Vec<_> = (0..50).map(|_| store.catch_up()).collect();
+        for reader in &mut readers {
+            assert!(tokio::task::unconstrained(reader).now_or_never().is_none());
+        }
+        sleep(Duration::from_millis(500)).await;
+        for reader in readers.into_iter().rev() {
+            assert!(matches!(
+                tokio::task::unconstrained(reader).now_or_never(),
+                Some(Ok(()))
+            ));
+        }
     }
 }
