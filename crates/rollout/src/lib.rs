@@ -12,6 +12,7 @@
 //! | group | the units of one application, as far as that can be told |
 //! | host | the address of listeners, with the instances that may be theirs |
 //! | trace | a fetch of the content, or the end of a listener that had it |
+//! | supposed move | such an end at an unresponsive node, which clients leave although they live |
 
 mod choice;
 mod join;

@@ -46,6 +46,12 @@ pub struct Rollout {
     /// The addresses that have had several listeners.
     #[serde(default)]
     pub(crate) shared: BTreeSet<SmolStr>,
+    /// The number of connections at each address that had several when the step began or was resumed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) connections_at: BTreeMap<SmolStr, usize>,
+    /// The units that have taken the place of a supposed move since then. Theirs is not taken in turn.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) second_tries: BTreeSet<SmolStr>,
     /// True while it is paused, and all get the former content.
     #[serde(default)]
     pub is_held_back: bool,
@@ -157,6 +163,8 @@ impl Rollout {
             groups: BTreeMap::new(),
             hosts: BTreeMap::new(),
             shared: BTreeSet::new(),
+            connections_at: BTreeMap::new(),
+            second_tries: BTreeSet::new(),
             is_held_back: false,
             tolerated: Vec::new(),
             n_tolerated: 0,
@@ -226,6 +234,8 @@ impl Rollout {
         if state.has_ended() {
             next.hosts.clear();
             next.shared.clear();
+            next.connections_at.clear();
+            next.second_tries.clear();
         }
         next
     }

@@ -8,7 +8,7 @@ use rollcall_core::model::audience::{self, Channel};
 use smol_str::SmolStr;
 
 use crate::join::HostKey;
-use crate::rollout::Rollout;
+use crate::rollout::{Chosen, Rollout};
 use crate::sign::{Sign, Trace};
 use crate::survey::{Endpoint, Survey};
 use crate::troubles::{Clocks, HostTroubles, Severity, Source, Trouble, Troubles};
@@ -52,6 +52,20 @@ impl AddressHistory {
         let fetches = self.fetches.iter().map(|(time, _)| *time);
         fetches.fold(self.ended, Time::max)
     }
+
+    /// True when a process has started after the one that has left. One that only moves has the content, and does not fetch it.
+    fn has_fetched_after(&self, end: &Trace) -> bool {
+        let own = self.fetches.iter().find(|(_, channel)| *channel == end.channel);
+        // A busy node may notice the end of a connection only after the next start.
+        let since = own.map_or(end.time, |(time, _)| *time);
+        self.fetches.iter().any(|(time, channel)| {
+            let is_later = match end.channel {
+                Channel::Http => *time > end.time,
+                Channel::Connection(_) => *channel != end.channel && *time > since,
+            };
+            is_later && time.0 < end.time.0 + ABSENCE_TIMEOUT
+        })
+    }
 }
 
 /// The end of a listener that may still turn out as orderly.
@@ -72,6 +86,8 @@ pub(crate) struct Signs {
     /// When traces have come last, on the monotonic clock.
     pub(crate) traced_at: u64,
     ends: BTreeMap<SmolStr, PendingEnd>,
+    /// The last one of each unit.
+    supposed_moves: BTreeMap<SmolStr, Trace>,
     addresses: BTreeMap<SmolStr, AddressHistory>,
     /// Failures in a row, where the health path has passed, by host.
     streaks: BTreeMap<(SmolStr, Endpoint), u8>,
@@ -91,6 +107,8 @@ impl Signs {
         self.deregistered
             .retain(|host, _| rollout.hosts.contains_key(host));
         self.ends.retain(|entry, _| rollout.watched(entry).is_some());
+        self.supposed_moves
+            .retain(|entry, _| rollout.watched(entry).is_some());
         self.addresses.retain(|entry, _| rollout.watched(entry).is_some());
     }
 
@@ -159,13 +177,7 @@ impl Signs {
     }
 
     pub(crate) fn note_trace(&mut self, rollout: &Rollout, trace: &Trace, now: Clocks) {
-        // A new leader also gets the traces of steps that have been judged.
-        if rollout.judged_until > rollout.started && trace.time.0 + CLOCK_SKEW < rollout.judged_until.0 {
-            return;
-        }
-        let entries = [trace.channel.entry(&trace.ip), trace.ip.clone()].into_iter();
-        let mut entries = entries.take(1 + usize::from(audience::is_address(&trace.ip)));
-        let Some((chosen, entry)) = entries.find_map(|entry| Some((rollout.watched(&entry)?, entry))) else {
+        let Some((chosen, entry)) = unit_of(rollout, trace).filter(|_| !is_judged(rollout, trace)) else {
             return;
         };
         if trace.has_ended {
@@ -194,8 +206,53 @@ impl Signs {
         }
     }
 
+    pub(crate) fn note_supposed_move(&mut self, rollout: &Rollout, end: &Trace) {
+        // A connection that is still watched has not been judged, however long ago it has closed.
+        if let Some((_, entry)) = unit_of(rollout, end)
+            && (is_connection(&entry) || !is_judged(rollout, end))
+            && self
+                .supposed_moves
+                .get(&entry)
+                .is_none_or(|known| known.time <= end.time)
+        {
+            self.supposed_moves.insert(entry, end.clone());
+        }
+    }
+
+    pub(crate) fn is_supposed_to_have_moved(&self, entry: &SmolStr) -> bool {
+        self.supposed_moves.contains_key(entry)
+    }
+
+    /// Gives up a unit of which nobody knows whether the content has ended it.
+    pub(crate) fn note_loss(&mut self, rollout: &Rollout, entry: &SmolStr, now: Clocks) {
+        if let Some(chosen) = rollout.watched(entry) {
+            let loss = Trouble::new(Severity::Loss, Cause::Absent, now.wall, now);
+            self.troubles
+                .raise(chosen.host(entry), Source::Unit(entry.clone()), loss);
+        }
+    }
+
+    /// Stops believing in a move if it is the second one in its place, or if its address has restarted without a deregistration.
+    fn settle_supposed_moves(&mut self, rollout: &Rollout, now: Clocks) {
+        let lost = self.supposed_moves.iter().filter(|(entry, end)| {
+            let deregistered = rollout
+                .watched(entry)
+                .and_then(|chosen| self.deregistered.get(chosen.host(entry)));
+            let is_orderly = deregistered.is_some_and(|time| time.0 + DRAIN_TIME >= end.time.0);
+            let has_restarted = self
+                .addresses
+                .get(*entry)
+                .is_some_and(|history| history.has_fetched_after(end));
+            rollout.second_tries.contains(*entry) || (has_restarted && !is_orderly)
+        });
+        for entry in lost.map(|(entry, _)| entry.clone()).collect::<Vec<_>>() {
+            self.note_loss(rollout, &entry, now);
+        }
+    }
+
     /// Judges the ends and the restarts whose time has come. Call it after all events so far were noted.
     pub(crate) fn settle(&mut self, rollout: &Rollout, now: Clocks) {
+        self.settle_supposed_moves(rollout, now);
         for (entry, end) in std::mem::take(&mut self.ends) {
             let Some(host) = rollout.watched(&entry).map(|chosen| chosen.host(&entry).clone()) else {
                 continue;
@@ -288,7 +345,7 @@ impl Signs {
         named.or(late)
     }
 
-    /// The connections that are gone without a trace until `traced_until`: they have lost their node, were sent away, or had
+    /// The connections that are gone without a trace until `traced_until`: they have lost or left their node, were sent away, or had
     /// not fetched the content. Each with the time at which it was missed first.
     pub(crate) fn moved(&self, traced_until: u64) -> Vec<(SmolStr, u64)> {
         let moved = self.missed_connections().filter(|(entry, noticed)| {
@@ -367,7 +424,9 @@ impl Signs {
         // Nobody is absent while a member may have it.
         let is_absent = |entry: &SmolStr| survey.missing.is_empty() && !is_present(rollout, survey, entry);
         self.troubles.retain(|_, source, trouble| match source {
-            Source::Unit(entry) if trouble.cause == Cause::Absent => is_absent(entry),
+            Source::Unit(entry) if trouble.cause == Cause::Absent && trouble.severity < Severity::Loss => {
+                is_absent(entry)
+            }
             _ => true,
         });
         for (entry, chosen) in rollout.all_watched() {
@@ -444,6 +503,18 @@ impl Signs {
             }
         }
     }
+}
+
+/// True for a trace of a step that has been judged. A new leader gets those too.
+fn is_judged(rollout: &Rollout, trace: &Trace) -> bool {
+    rollout.judged_until > rollout.started && trace.time.0 + CLOCK_SKEW < rollout.judged_until.0
+}
+
+/// The watched unit that has left a trace, and its entry.
+fn unit_of<'a>(rollout: &'a Rollout, trace: &Trace) -> Option<(&'a Chosen, SmolStr)> {
+    let entries = [trace.channel.entry(&trace.ip), trace.ip.clone()].into_iter();
+    let mut entries = entries.take(1 + usize::from(audience::is_address(&trace.ip)));
+    entries.find_map(|entry| Some((rollout.watched(&entry)?, entry)))
 }
 
 pub(crate) fn is_connection(entry: &str) -> bool {

@@ -6,6 +6,7 @@ use std::fmt;
 use rollcall_api_types::rollouts::RolloutSignal;
 use rollcall_api_types::{MissingMember, Time};
 use rollcall_core::ServiceKey;
+use rollcall_core::model::audience::{self, Channel};
 use rollcall_core::model::host;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -140,6 +141,18 @@ impl Survey {
             host.passing = host.targets.iter().filter(passes).cloned().collect();
             host.was_asked = host.targets.iter().any(|target| probes.contains_key(target));
         }
+    }
+
+    /// The number of listeners at each address, without the long polls of a shared one.
+    pub(crate) fn connections_at(&self) -> BTreeMap<SmolStr, usize> {
+        let mut counts = BTreeMap::new();
+        for (entry, unit) in &self.units {
+            let (ip, channel) = audience::parts(entry);
+            if channel != Some(Channel::Http) {
+                *counts.entry(ip.into()).or_default() += unit.listeners;
+            }
+        }
+        counts
     }
 
     pub(crate) fn host_of(&self, unit: &str) -> Option<&Host> {

@@ -140,7 +140,15 @@ impl Rollout {
                 unit.certain_listeners().min(chosen.listeners)
             });
         }
+        next.forget_moves(survey);
         next.refilled(&[], survey, now)
+    }
+
+    /// Judges the moves from now on against this survey.
+    fn forget_moves(&mut self, survey: &Survey) {
+        self.connections_at = survey.connections_at();
+        self.connections_at.retain(|_, count| *count > 1);
+        self.second_tries.clear();
     }
 
     /// The same step, with other units in the place of those that are `gone` or excused.
@@ -184,6 +192,7 @@ impl Rollout {
             next.judged_until = now;
             next.note_passed(survey);
         }
+        next.forget_moves(survey);
         let queue = Queue::new(&next, survey, true);
         if self.is_at_last_step() {
             // An application that has come meanwhile has the content like all, and must still be watched for a wait.

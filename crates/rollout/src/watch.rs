@@ -7,6 +7,7 @@ use rollcall_api_types::rollouts::{
     RolloutProgress, RolloutState as State,
 };
 use rollcall_api_types::{ColdSort, MissingReason, Span, Time};
+use rollcall_core::model::audience;
 use smol_str::SmolStr;
 
 use crate::rollout::{Chosen, Rollout};
@@ -90,6 +91,14 @@ impl Watch {
         }
         self.signs.traced_at = now.mono;
         self.traced_until = complete_until.unwrap_or(self.traced_until);
+    }
+
+    /// Takes the ends of listeners at unresponsive nodes. Call it before [`Watch::note_traces`] with the traces of that time.
+    pub fn note_supposed_moves(&mut self, rollout: &Rollout, ends: &[Trace]) {
+        self.follow(rollout);
+        for end in ends {
+            self.signs.note_supposed_move(rollout, end);
+        }
     }
 
     /// Notes that no member has the events of a time that ends at `to`.
@@ -193,18 +202,49 @@ impl Watch {
         (survey.looks_ahead && survey.missing.is_empty() && survey.stage == rollout.changed).then_some(survey)
     }
 
-    /// The rollout with other units in the place of the connections that have moved.
+    /// The rollout with other units in the place of the connections that have moved. One whose address has fewer connections
+    /// than before may have ended instead, so it keeps its place until it counts as lost.
     fn without_moved(&mut self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
         let moved = self.signs.moved(self.traced_until);
-        let (entry, missed) = moved.first()?;
-        std::mem::take(&mut self.has_new_survey).then_some(())?;
-        let entries: Vec<_> = moved.iter().map(|(entry, _)| entry.clone()).collect();
-        let next = rollout.refilled(&entries, self.survey_ahead(rollout)?, now.wall);
-        if next.n_watched() > 0 {
+        (!moved.is_empty() && std::mem::take(&mut self.has_new_survey)).then_some(())?;
+        let survey = self.survey_ahead(rollout)?;
+        let present = survey.connections_at();
+        let is_back = |entry: &&SmolStr| {
+            let ip = audience::parts(entry).0;
+            present.get(ip) >= rollout.connections_at.get(ip).or(Some(&1))
+        };
+        let back: Vec<_> = moved
+            .iter()
+            .map(|(entry, _)| entry)
+            .filter(is_back)
+            .cloned()
+            .collect();
+        let next = (!back.is_empty()).then(|| self.with_replacements(rollout, &back, survey, now.wall));
+        if let Some(next) = next.filter(|next| next.n_watched() > 0) {
             return Some(next);
         }
-        let absent = finding(Cause::Absent, Some(address_of(entry)), now.wall);
-        (now.mono >= missed + ABSENCE_TIMEOUT).then(|| rollout.held_back(absent, now.wall))
+        for (entry, missed) in &moved {
+            if now.mono >= missed + ABSENCE_TIMEOUT {
+                self.signs.note_loss(rollout, entry, now);
+            }
+        }
+        None
+    }
+
+    /// A supervisor that restarts a crashed process makes it look moved. So the rollout remembers who follows a supposed move.
+    fn with_replacements(&self, rollout: &Rollout, moved: &[SmolStr], survey: &Survey, now: Time) -> Rollout {
+        let mut next = rollout.refilled(moved, survey, now);
+        let is_in_doubt =
+            |entry| self.signs.is_supposed_to_have_moved(entry) || rollout.second_tries.contains(entry);
+        if moved.iter().any(is_in_doubt) {
+            let watched = next.all_watched().map(|(entry, _)| entry);
+            let added: Vec<_> = watched
+                .filter(|entry| rollout.watched(entry).is_none())
+                .cloned()
+                .collect();
+            next.second_tries.extend(added);
+        }
+        next
     }
 
     /// The rollout after its step, if that has passed.

@@ -138,11 +138,11 @@ impl Driver {
     async fn trace(&self) {
         let mut question = TracesHere::of(self.id);
         loop {
-            let (traces, complete_until) = question.collect(&self.app).await;
+            let new = question.collect(&self.app).await;
             if let Some(stored) = self.current() {
-                self.watch
-                    .lock()
-                    .note_traces(&stored.rollout, &traces, complete_until, self.now());
+                let mut watch = self.watch.lock();
+                watch.note_supposed_moves(&stored.rollout, &new.supposed_moves);
+                watch.note_traces(&stored.rollout, &new.traces, new.complete_until, self.now());
             }
             sleep(TRACE_POLL_INTERVAL).await;
         }

@@ -22,12 +22,27 @@ type Cursor = (u64, u64);
 pub(crate) struct TracesHere {
     rollout: u64,
     cursors: BTreeMap<SmolStr, Cursor>,
+    /// False from a leader before 0.7.0, which would take them for ends.
+    #[serde(default)]
+    wants_supposed_moves: bool,
+}
+
+/// What the members have told since the last question.
+#[derive(Default)]
+pub(super) struct Collected {
+    /// The oldest first.
+    pub(super) traces: Vec<Trace>,
+    pub(super) supposed_moves: Vec<Trace>,
+    /// The monotonic time until which both are complete.
+    pub(super) complete_until: Option<u64>,
 }
 
 /// A trace in the answer of a member.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct SentTrace {
     ended: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_supposed_move: bool,
     ip: SmolStr,
     connection: Option<u64>,
     /// In milliseconds, so clocks need not agree.
@@ -43,17 +58,23 @@ impl Question for TracesHere {
         matches!(scope, Scope::Everything).then_some(())?;
         let node = app.executor().node();
         let (began, number) = self.cursors.get(node.address()).copied().unwrap_or_default();
-        let (traces, next) = node
-            .configurations
-            .traces(self.rollout, TraceCursor { began, number })?;
+        let cursor = TraceCursor { began, number };
+        let (traces, next) = node.configurations.traces(self.rollout, cursor)?;
+        let moves = match self.wants_supposed_moves {
+            true => node.configurations.supposed_moves(self.rollout, cursor, next),
+            false => Vec::new(),
+        };
         let now = app.executor().now().mono;
-        let sent = |trace: local::Trace| SentTrace {
+        let sent = |trace: local::Trace, is_supposed_move| SentTrace {
+            is_supposed_move,
             ended: trace.kind == TraceKind::Ended,
             ip: trace.ip,
             connection: trace.channel.connection(),
             age: now.since(trace.time).0,
         };
-        Some((traces.into_iter().map(sent).collect(), (next.began, next.number)))
+        let traces = traces.into_iter().map(|trace| sent(trace, false));
+        let moves = moves.into_iter().map(|trace| sent(trace, true));
+        Some((traces.chain(moves).collect(), (next.began, next.number)))
     }
 }
 
@@ -63,27 +84,37 @@ impl TracesHere {
         TracesHere {
             rollout,
             cursors: BTreeMap::new(),
+            wants_supposed_moves: true,
         }
     }
 
-    /// The traces since the last call, the oldest first, and the monotonic time until which they are complete.
-    pub(super) async fn collect(&mut self, app: &Application) -> (Vec<Trace>, Option<u64>) {
+    /// The traces since the last call.
+    pub(super) async fn collect(&mut self, app: &Application) -> Collected {
         let asked = app.executor().now();
         let found = ask_all(app, &cluster(), self.clone()).await;
         let is_complete =
             found.missing.is_empty() && found.answers.iter().all(|(_, answer)| answer.is_some());
-        let mut traces = Vec::new();
+        let mut collected = Collected {
+            complete_until: is_complete.then_some(asked.mono.0),
+            ..Collected::default()
+        };
         for (member, answer) in found.answers {
             let Some((sent, cursor)) = answer else { continue };
             self.cursors.insert(member, cursor);
-            traces.extend(sent.into_iter().map(|sent| Trace {
-                has_ended: sent.ended,
-                ip: sent.ip,
-                channel: sent.connection.map_or(Channel::Http, Channel::Connection),
-                time: Time(asked.wall.0.saturating_sub(sent.age)),
-            }));
+            for sent in sent {
+                let list = match sent.is_supposed_move {
+                    true => &mut collected.supposed_moves,
+                    false => &mut collected.traces,
+                };
+                list.push(Trace {
+                    has_ended: sent.ended,
+                    ip: sent.ip,
+                    channel: sent.connection.map_or(Channel::Http, Channel::Connection),
+                    time: Time(asked.wall.0.saturating_sub(sent.age)),
+                });
+            }
         }
-        traces.cold_sort_by_key(|trace| trace.time);
-        (traces, is_complete.then_some(asked.mono.0))
+        collected.traces.cold_sort_by_key(|trace| trace.time);
+        collected
     }
 }

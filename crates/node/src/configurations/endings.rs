@@ -9,7 +9,7 @@ use crate::action::CorrelationId;
 use crate::clients::connection::{Connection, MOVE_WINDOW};
 use crate::configurations::Configurations;
 use crate::configurations::state::{ListenerKey, State};
-use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};
+use crate::configurations::traces::{Act, Trace, TraceCursor, TracedContent};
 use crate::request::ConnectionId;
 
 impl Configurations {
@@ -18,7 +18,7 @@ impl Configurations {
         let connection = self.connections.get(id);
         let mut state = self.state.lock();
         if let Some(connection) = connection {
-            trace_end(&mut state, &connection, &|key| keys.contains(key), now);
+            trace_end(&mut state, Act::End, &connection, &|key| keys.contains(key), now);
         }
         for key in keys {
             state.forget(key, ListenerKey::Connection(id));
@@ -29,11 +29,11 @@ impl Configurations {
     /// Forgets a connection that has ended.
     pub(crate) fn connection_ended(&self, connection: &Connection, cause: Cause, now: Now) {
         let is_own_end = matches!(cause, Cause::ConnectionClosed | Cause::ConnectionSilent)
-            && !connection.is_moving(now.mono)
-            && !self.drives_clients_away(now);
+            && !connection.is_moving(now.mono);
+        let act = self.meaning_of_close(now).filter(|_| is_own_end);
         let mut state = self.state.lock();
-        if is_own_end {
-            trace_end(&mut state, connection, &|_| true, now);
+        if let Some(act) = act {
+            trace_end(&mut state, act, connection, &|_| true, now);
         }
         state.end_connection(connection.id);
     }
@@ -43,18 +43,24 @@ impl Configurations {
         let Some(poll) = self.state.lock().end_poll(correlation_id) else {
             return;
         };
-        if !self.drives_clients_away(now) {
+        if let Some(act) = self.meaning_of_close(now) {
             let has = |key: &ConfigurationKey| poll.heard.get(key)?.md5;
             self.state
                 .lock()
                 .traces
-                .add(TraceKind::Ended, &poll.client.ip, Channel::Http, &has, now);
+                .add(act, &poll.client.ip, Channel::Http, &has, now);
         }
     }
 
-    /// True when clients leave because of this node.
-    fn drives_clients_away(&self, now: Now) -> bool {
-        self.context.engine.is_leaving() || self.context.was_unresponsive(now, MOVE_WINDOW)
+    /// What it means that a client goes away now. Nothing while this node leaves.
+    fn meaning_of_close(&self, now: Now) -> Option<Act> {
+        if self.context.engine.is_leaving() {
+            None
+        } else if self.context.was_unresponsive(now, MOVE_WINDOW) {
+            Some(Act::SupposedMove)
+        } else {
+            Some(Act::End)
+        }
     }
 
     /// Keeps traces of the contents of these rollouts from now on, and of no others.
@@ -66,23 +72,32 @@ impl Configurations {
     pub fn gray_served(&self, key: &ConfigurationKey, md5: [u8; 16], client: (&SmolStr, Channel), now: Now) {
         let (ip, channel) = client;
         let has = |traced: &ConfigurationKey| (traced == key).then_some(md5);
-        self.state
-            .lock()
-            .traces
-            .add(TraceKind::Fetched, ip, channel, &has, now);
+        self.state.lock().traces.add(Act::Fetch, ip, channel, &has, now);
     }
 
     /// The traces of a rollout after a cursor, the oldest first, and the next cursor. `None` unless the rollout is traced.
     pub fn traces(&self, rollout: u64, cursor: TraceCursor) -> Option<(Vec<Trace>, TraceCursor)> {
         self.state.lock().traces.after(rollout, cursor)
     }
+
+    /// The ends between two cursors that [`Configurations::traces`] leaves out, because this node was unresponsive, and their
+    /// clients have probably gone to another one.
+    pub fn supposed_moves(&self, rollout: u64, after: TraceCursor, until: TraceCursor) -> Vec<Trace> {
+        self.state.lock().traces.supposed_moves(rollout, after, until)
+    }
 }
 
-fn trace_end(state: &mut State, connection: &Connection, ends: &dyn Fn(&ConfigurationKey) -> bool, now: Now) {
+fn trace_end(
+    state: &mut State,
+    act: Act,
+    connection: &Connection,
+    ends: &dyn Fn(&ConfigurationKey) -> bool,
+    now: Now,
+) {
     if let Some(listener) = state.connections.get(&connection.id) {
         let ip = &connection.info.client_ip;
         let channel = connection.channel();
         let has = |key: &ConfigurationKey| listener.progress(key).filter(|_| ends(key))?.0;
-        state.traces.add(TraceKind::Ended, ip, channel, &has, now);
+        state.traces.add(act, ip, channel, &has, now);
     }
 }

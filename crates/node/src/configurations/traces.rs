@@ -9,7 +9,7 @@ use smol_str::SmolStr;
 
 use crate::configurations::listener::Md5;
 
-/// Largest number of fetches, and of ends, that are kept for one rollout. The oldest go first.
+/// Largest number of traces of each [`Act`] that are kept for one rollout. The oldest go first.
 const MAX_KEPT: usize = 20_000;
 
 /// What a client has done.
@@ -19,6 +19,15 @@ pub enum TraceKind {
     Fetched,
     /// It had the content, and has stopped listening without being asked to.
     Ended,
+}
+
+/// What the node has seen of a client.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Act {
+    Fetch,
+    End,
+    /// It has left unasked while the node was unresponsive. It has probably gone to another node, but may have ended.
+    SupposedMove,
 }
 
 /// One act of a client.
@@ -61,6 +70,13 @@ struct Log {
     /// Apart from the ends, which no flood of reads may push out.
     fetches: VecDeque<Trace>,
     ends: VecDeque<Trace>,
+    supposed_moves: VecDeque<Trace>,
+}
+
+impl Log {
+    fn is_after(&self, cursor: TraceCursor, trace: &Trace) -> bool {
+        cursor.began != self.head.began || trace.number > cursor.number
+    }
 }
 
 /// The traces of all open rollouts.
@@ -81,6 +97,7 @@ impl Traces {
                 },
                 fetches: VecDeque::new(),
                 ends: VecDeque::new(),
+                supposed_moves: VecDeque::new(),
             });
             self.0.insert(key, log);
         }
@@ -89,7 +106,7 @@ impl Traces {
     /// Adds a trace to each rollout whose content the client has. `has` says what it has of a configuration.
     pub(super) fn add(
         &mut self,
-        kind: TraceKind,
+        act: Act,
         ip: &SmolStr,
         channel: Channel,
         has: &dyn Fn(&ConfigurationKey) -> Md5,
@@ -99,9 +116,10 @@ impl Traces {
             if has(key) != Some(log.content.md5) {
                 continue;
             }
-            let kept = match kind {
-                TraceKind::Fetched => &mut log.fetches,
-                TraceKind::Ended => &mut log.ends,
+            let (kept, kind) = match act {
+                Act::Fetch => (&mut log.fetches, TraceKind::Fetched),
+                Act::End => (&mut log.ends, TraceKind::Ended),
+                Act::SupposedMove => (&mut log.supposed_moves, TraceKind::Ended),
             };
             if kept.len() == MAX_KEPT {
                 kept.pop_front();
@@ -119,8 +137,8 @@ impl Traces {
 
     /// The traces of a rollout after a cursor, the oldest first, and the next cursor.
     pub(super) fn after(&self, rollout: u64, cursor: TraceCursor) -> Option<(Vec<Trace>, TraceCursor)> {
-        let log = self.0.values().find(|log| log.content.rollout == rollout)?;
-        let is_new = |trace: &&Trace| cursor.began != log.head.began || trace.number > cursor.number;
+        let log = self.log_of(rollout)?;
+        let is_new = |trace: &&Trace| log.is_after(cursor, trace);
         let fetches = log.fetches.iter().rev().take_while(is_new);
         let ends = log.ends.iter().rev().take_while(is_new);
         let mut found: Vec<_> = fetches.chain(ends).cloned().collect();
@@ -128,10 +146,27 @@ impl Traces {
         Some((found, log.head))
     }
 
+    /// The supposed moves of a rollout between two cursors, the newest first.
+    pub(super) fn supposed_moves(&self, rollout: u64, after: TraceCursor, until: TraceCursor) -> Vec<Trace> {
+        let Some(log) = self.log_of(rollout) else {
+            return Vec::new();
+        };
+        let moves = log.supposed_moves.iter().rev();
+        moves
+            .skip_while(|trace| log.is_after(until, trace))
+            .take_while(|trace| log.is_after(after, trace))
+            .cloned()
+            .collect()
+    }
+
+    fn log_of(&self, rollout: u64) -> Option<&Log> {
+        self.0.values().find(|log| log.content.rollout == rollout)
+    }
+
     pub(super) fn len(&self) -> usize {
         self.0
             .values()
-            .map(|log| log.fetches.len() + log.ends.len())
+            .map(|log| log.fetches.len() + log.ends.len() + log.supposed_moves.len())
             .sum()
     }
 }

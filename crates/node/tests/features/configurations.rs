@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
-use rollcall_core::{ConfigurationKey, Limit, Millis, Now};
+use rollcall_core::{ConfigurationKey, Limit, Micros, Millis, Now};
 use rollcall_node::configurations::{ListeningClient, TraceCursor, TracedContent};
 use rollcall_node::{
     Action, Actions, CloseReason, ConnectionId, ConnectionInfo, CorrelationId, Heard, Node, NodeConfig,
@@ -384,4 +384,30 @@ fn only_a_listener_that_ends_by_itself_with_the_content_of_a_rollout_leaves_a_tr
     assert_eq!(after(of_former_process).0, "ab");
     node.configurations.trace(Vec::new(), clock(3));
     assert_eq!(node.configurations.traces(7, cursor), None);
+}
+
+#[test]
+fn a_close_at_an_unresponsive_node_is_a_supposed_move_and_is_told_once() {
+    let node = node(|_| {});
+    let content = TracedContent {
+        rollout: 7,
+        md5: [1; 16],
+    };
+    node.configurations.trace(vec![(key("x"), content)], clock(0));
+    let id = client(&node, "a");
+    listen(&node, id, &["x"]).unwrap();
+    let (_, before) = node.configurations.traces(7, TraceCursor::default()).unwrap();
+    node.overload.note_wait(Micros(2_500_000), clock(1));
+    run(&node, 1, |turn| node.close_connection(id, turn));
+    let (ends, after) = node.configurations.traces(7, before).unwrap();
+    assert_eq!(ends, []);
+    let n_between = |from, to| node.configurations.supposed_moves(7, from, to).len();
+    assert_eq!(
+        [
+            n_between(before, before),
+            n_between(before, after),
+            n_between(after, after)
+        ],
+        [0, 1, 0]
+    );
 }

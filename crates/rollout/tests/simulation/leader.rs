@@ -138,7 +138,7 @@ impl World {
         }
     }
 
-    fn read(&self, leader: &mut Leader) {
+    fn read(&mut self, leader: &mut Leader) {
         let since = match self.has(Planted::NewLeaderSkipsHistory) {
             true => Time(self.now),
             false => Time(self.rollout.judged_until.0 - 10_000),
@@ -155,6 +155,9 @@ impl World {
             leader.watch.note_gap(Time(self.gap_ends.min(self.now)));
         }
         if self.now.is_multiple_of(TRACE_PERIOD) {
+            leader
+                .watch
+                .note_supposed_moves(&self.rollout, &std::mem::take(&mut self.supposed_moves));
             let new = &self.traces[std::mem::replace(&mut leader.n_traces, self.traces.len())..];
             let traces: Vec<_> = new.iter().filter_map(|(_, trace)| trace.clone()).collect();
             let complete_until = self.missing().is_empty().then_some(self.now);

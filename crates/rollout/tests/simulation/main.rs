@@ -5,6 +5,7 @@
 mod fleet;
 mod leader;
 mod scenes;
+mod supposed_moves;
 mod world;
 
 use fastrand::Rng;

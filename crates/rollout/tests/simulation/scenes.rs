@@ -12,7 +12,7 @@ use crate::leader::{Leader, services};
 use crate::world::{WAIT, World};
 
 /// A world in the middle of the first wait.
-fn started(layout: Layout, apps: &[App], plan: Value) -> World {
+pub(crate) fn started(layout: Layout, apps: &[App], plan: Value) -> World {
     let mut world = World::new(1, layout, apps, plan);
     world.start().unwrap();
     world.pass(WAIT / 2);
@@ -24,7 +24,7 @@ fn world() -> World {
 }
 
 /// State and cause when nothing more happens.
-fn end(world: &mut World) -> (State, Option<Cause>) {
+pub(crate) fn end(world: &mut World) -> (State, Option<Cause>) {
     for _ in 0..150 {
         if world.rollout.state == State::Running {
             world.pass(1000);
@@ -37,7 +37,7 @@ fn end(world: &mut World) -> (State, Option<Cause>) {
     )
 }
 
-fn until_step(world: &mut World, step: usize) {
+pub(crate) fn until_step(world: &mut World, step: usize) {
     while world.rollout.step() < step {
         assert_eq!(world.rollout.state, State::Running, "{}", world.rollout.summary());
         world.pass(100);

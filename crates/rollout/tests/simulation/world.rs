@@ -50,6 +50,10 @@ pub(crate) struct World {
     pub(crate) events: Vec<Event>,
     /// Each with its node. `None` when that has lost it.
     pub(crate) traces: Vec<(usize, Option<Trace>)>,
+    /// True while the nodes take each closed connection for a move.
+    pub(crate) is_unresponsive: bool,
+    /// Those that no leader has read. A node may lose them later.
+    pub(crate) supposed_moves: Vec<Trace>,
     /// The journal loses all events until this time.
     pub(crate) gap_ends: u64,
     /// Until this time, the members also tell of an answered poll of each client that polls.
@@ -101,6 +105,8 @@ impl World {
             outages: Default::default(),
             events: Vec::new(),
             traces: Vec::new(),
+            is_unresponsive: false,
+            supposed_moves: Vec::new(),
             gap_ends: 0,
             former_polls_end: 0,
             rollout: Rollout::new(
@@ -184,7 +190,7 @@ impl World {
         }
     }
 
-    fn trace(&mut self, index: usize, has_ended: bool) {
+    pub(crate) fn trace(&mut self, index: usize, has_ended: bool) {
         let process = &self.processes[index];
         let trace = Trace {
             has_ended,
@@ -193,7 +199,10 @@ impl World {
             time: Time(self.now),
         };
         if process.has_content && self.listens(process) && !self.has(Planted::EndsLeaveNoTrace) {
-            self.traces.push((process.node, Some(trace)));
+            match has_ended && self.is_unresponsive {
+                true => self.supposed_moves.push(trace),
+                false => self.traces.push((process.node, Some(trace))),
+            }
         }
     }
 
@@ -216,7 +225,7 @@ impl World {
         if leaves_trace || !is_poll {
             self.trace(index, true);
         }
-        if self.processes[index].phase == Phase::Up && !is_poll {
+        if self.processes[index].phase == Phase::Up && !is_poll && !self.is_unresponsive {
             self.record(index, "down", "connectionClosed");
         }
         self.processes[index].phase = Phase::Stopped(restart);
