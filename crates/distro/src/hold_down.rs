@@ -1,9 +1,10 @@
-//! A member that was cut off, or whose store was behind, ranks last as an owner until it has been well for a while.
+//! A member that was cut off or swamped, or whose store was behind, ranks last as an owner until it has been well for a while.
 //!
 //! A member that takes its services back gives each instance a full timeout. Behind a flapping link it would do so again and
 //! again, and dead instances would stay healthy.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::Millis;
 use rollcall_core::sync::Mutex;
@@ -24,6 +25,7 @@ pub(crate) struct HoldDown {
     config: Arc<DistroConfig>,
     lifecycle: Arc<Lifecycle>,
     members: Arc<Members>,
+    is_swamped: AtomicBool,
     until: Mutex<Millis>,
 }
 
@@ -33,8 +35,15 @@ impl HoldDown {
             config: this.config.clone(),
             lifecycle: this.lifecycle.clone(),
             members,
-
+            is_swamped: AtomicBool::new(false),
             until: Mutex::default(),
+        }
+    }
+
+    /// Notes whether this member is swamped. Afterwards, the silence of that time counts against no instance.
+    pub(crate) fn note_swamped(&self, is_swamped: bool, now: Millis) {
+        if self.is_swamped.swap(is_swamped, Ordering::Relaxed) && !is_swamped {
+            self.members.forget_beats(now);
         }
     }
 
@@ -49,7 +58,8 @@ impl HoldDown {
 
     fn renew_end(&self, now: Millis) -> Millis {
         let mut until = self.until.lock();
-        if self.members.is_store_behind() || self.is_cut_off() {
+        let needs_relief = self.is_swamped.load(Ordering::Relaxed) && !self.members.others().is_empty();
+        if needs_relief || self.members.is_store_behind() || self.is_cut_off() {
             *until = now + HOLD_DOWN;
         } else if now < *until
             && self.lifecycle.is_confirmed()

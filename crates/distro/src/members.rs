@@ -472,7 +472,7 @@ impl Members {
              node. For disk snapshots see rollcall_copy_failing; they have no effect on clients",
             self.is_impaired(),
         );
-        out.flag("rollcall_held_down", "1 while this node is cut off or its store is behind, and for 30 s more; other members own its services", self.is_held_down());
+        out.flag("rollcall_held_down", "1 while this node is cut off, is too busy to judge heartbeats, or its store is behind, and for 30 s more; other members own its services", self.is_held_down());
     }
 
     /// The member list, sorted, this member included.

@@ -62,7 +62,7 @@ export const overviewMessages = defineMessages({
       clockBehind: (count: number) =>
         `has a clock that is ${formatNumber(count)} s behind, so the others refuse it. Set its clock`,
       linkFailing: () => 'loses messages of other nodes, and may serve old data. Check its network, MTU and load',
-      nodeImpaired: () => 'is or has just been impaired, so others own its services. Check its network and its disk',
+      nodeImpaired: () => 'is or has just been impaired, so others own its services. Check its network, disk and load',
       replicasDiffer: () => 'has other persistent data than another node. Save a backup at each node first',
       diskSlow: () => 'has a disk that is too slow for elections, so writes may fail',
       store: () => 'has a problem with the store',
@@ -187,7 +187,7 @@ export const overviewMessages = defineMessages({
       clockAhead: (count) => `的时钟快了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,
       clockBehind: (count) => `的时钟慢了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,
       linkFailing: () => '与其他节点之间有消息丢失，可能返回旧数据。请检查网络、MTU 和负载',
-      nodeImpaired: () => '当前或刚刚出现异常，其服务已由其他节点接管。请检查网络和磁盘',
+      nodeImpaired: () => '当前或刚刚出现异常，其服务已由其他节点接管。请检查网络、磁盘和负载',
       replicasDiffer: () => '的持久化数据与其他节点不一致。请先在每个节点上备份',
       diskSlow: () => '的磁盘过慢，可能无法完成选举，写入可能失败',
       store: () => '的存储有问题',

@@ -80,8 +80,15 @@ pub(crate) fn diagnose(members: &[Observation]) -> Vec<Problem> {
                 .iter()
                 .any(|own| own.is_self && own.health.bad_links.contains_key(&member.address))
         };
+        let is_overloaded = member
+            .health
+            .findings
+            .iter()
+            .any(|own| own.kind == ProblemKind::Overloaded);
         match member.state {
             _ if member.clock_ahead.is_some() => {}
+            // That explains why others own its services.
+            NodeState::Up if is_overloaded => {}
             NodeState::Up => found.extend(member.is_recovering.then(|| problem(ProblemKind::NodeImpaired))),
             NodeState::Suspicious if !member.is_silent => {
                 found.extend(is_reached().then(|| problem(ProblemKind::NodeImpaired)))

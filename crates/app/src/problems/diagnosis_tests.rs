@@ -1,6 +1,7 @@
 //! Who is named, for what members say in each kind of fault.
 
 use rollcall_api_types::administration::NodeState;
+use rollcall_api_types::naming::{Problem, ProblemKind};
 use rollcall_consensus::StoreProblem::{self, Behind, LeaderUnreachable, OtherGroup, Silent, Stalled, Wiped};
 
 use super::diagnosis::{Health, Observation, diagnose};
@@ -147,4 +148,15 @@ fn the_replica_that_differs_from_most_is_named() {
         says(c, &["a:1"], differs);
     });
     assert_eq!(found, ["a:1 ReplicasDiffer (about a:1)"]);
+}
+
+#[test]
+fn a_member_that_is_held_down_for_its_overload_is_named_once() {
+    let found = named(|[_, b, _]| {
+        b.is_recovering = true;
+        b.health
+            .findings
+            .push(Problem::at("b:1", ProblemKind::Overloaded));
+    });
+    assert_eq!(found, ["b:1 Overloaded"]);
 }

@@ -180,7 +180,7 @@ fn advice(problem: &Problem) -> String {
         Kind::NodeAway => "Fewer nodes can fail now. See `rollcall members`".into(),
         Kind::ClockAhead | Kind::ClockBehind => "The other members refuse it. Set its clock".into(),
         Kind::LinkFailing => "It may serve old data and fail writes. Check its network, MTU and load".into(),
-        Kind::NodeImpaired => "Others own its services meanwhile. Check its network and its disk".into(),
+        Kind::NodeImpaired => "Others own its services meanwhile. Check its network and its disk, and its CPU load".into(),
         Kind::ReplicasDiffer => "Until then, what a client gets depends on its node".into(),
         Kind::DiskSlow => "Relieve the disk, or move data_dir to a faster one".into(),
         Kind::Store if names_its_node(problem) => "See `rollcall store`".into(),

@@ -45,7 +45,7 @@ pub enum Impairment {
     Unconfirmed,
     /// Its copy of the replicated store is old.
     StoreBehind,
-    /// It was cut off, or its store was behind, within the last 30 s.
+    /// It was cut off or swamped, or its store was behind, within the last 30 s.
     Recovering,
 }
 

@@ -7,6 +7,7 @@ mod mass_expiry;
 use std::sync::Arc;
 
 use rollcall_core::registry::Judge;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::Fault;
 
@@ -22,12 +23,17 @@ use crate::operators::switches::Switches;
 use crate::request::ConnectionId;
 use crate::turn::Turn;
 
+/// Time without judging after which the node counts as swamped. The one long wait after a pause is over sooner.
+const SWAMPED_AFTER: Millis = Millis::secs(1);
+
 /// Removes instances and closes connections that have fallen silent.
 pub(crate) struct Health {
     context: Arc<NodeContext>,
     switches: Arc<Switches>,
     idle: IdleWatch,
     hidden: HiddenInstances,
+    /// Since when an overload has kept the node from judging.
+    suspended_since: Mutex<Option<Millis>>,
     beats_brake: Brake,
     idle_brake: Brake,
     instances_removed: Count,
@@ -46,6 +52,7 @@ impl Health {
             switches: switches.clone(),
             idle: IdleWatch::new(context, connections, now.mono),
             hidden: HiddenInstances::new(context),
+            suspended_since: Mutex::default(),
             beats_brake: Brake::new(Silenced::Beats),
             idle_brake: Brake::new(Silenced::Connections),
             instances_removed: Count::default(),
@@ -56,6 +63,17 @@ impl Health {
     /// Begins to watch a connection that has just been opened.
     pub(crate) fn watch(&self, id: ConnectionId, now: Now) {
         self.idle.watch(id, now.mono);
+    }
+
+    /// For how long an overload has kept the node from judging, if it does now.
+    fn measure_suspension(&self, now: Millis) -> Option<Millis> {
+        let mut since = self.suspended_since.lock();
+        *since = self
+            .context
+            .overload
+            .hides_clients()
+            .then(|| since.unwrap_or(now));
+        since.map(|since| now.since(since))
     }
 
     /// Marks instances without beats as unhealthy, and removes them later. Returns the time of the next check.
@@ -108,7 +126,10 @@ impl Health {
 
 impl Component for Health {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        if self.context.overload.hides_clients() {
+        let suspension = self.measure_suspension(turn.now.mono);
+        let is_swamped = suspension.is_some_and(|lasted| lasted >= SWAMPED_AFTER);
+        self.context.engine.note_swamped(is_swamped, turn.now);
+        if suspension.is_some() {
             return None;
         }
         let judges_beats = self.switches.effective().judges_beats;

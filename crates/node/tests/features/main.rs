@@ -29,6 +29,7 @@ mod quotas;
 mod refused_clients;
 mod relays;
 mod selecting;
+mod swamped_members;
 mod timer;
 mod tombstones;
 mod trio;
