@@ -167,8 +167,8 @@ impl Watch {
         if let Some(bad) = self.bad_sign(now.wall) {
             return Some(rollout.turned(State::Withdrawn, Some(bad), now.wall));
         }
-        if let Some((source, gone)) = self.signs.overdue(rollout, now) {
-            return Some(rollout.held_back(gone.finding(source), now.wall));
+        if let Some(paused) = self.after_departure(rollout, now) {
+            return Some(paused);
         }
         if rollout.state != State::Running {
             return None;
@@ -188,6 +188,12 @@ impl Watch {
         }
         self.without_moved(rollout, now)
             .or_else(|| self.after_wait(rollout, now))
+    }
+
+    /// The paused rollout, if a process that counts will not come back.
+    fn after_departure(&self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
+        let (source, gone) = self.signs.overdue(rollout, now)?;
+        Some(rollout.held_back(gone.finding(source), now.wall))
     }
 
     fn bad_sign(&self, now: Time) -> Option<RolloutFinding> {
@@ -228,7 +234,8 @@ impl Watch {
                 self.signs.note_loss(rollout, entry, now);
             }
         }
-        None
+        self.signs.troubles.weigh(rollout, now);
+        self.after_departure(rollout, now)
     }
 
     /// A supervisor that restarts a crashed process makes it look moved. So the rollout remembers who follows a supposed move.
