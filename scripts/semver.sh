@@ -4,6 +4,7 @@
 #   scripts/semver.sh [CRATE...]    folders of crates/; by default all
 #
 # The first run builds the tool and documents the release, both into .cache/.
+# shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
 release=05d504fe
