@@ -119,7 +119,8 @@ class Example:
     def build_spring(self):
         self.save("java", "Orders.java", "package shop;\n")
         self.save("properties", "application.properties")
-        return [*self.compile_with("spring"), "shop.Orders", f"--server.address={HOST}", f"--spring.cloud.nacos.discovery.ip={HOST}"]
+        addresses = [f"--server.address={HOST}", f"--spring.cloud.nacos.discovery.ip={HOST}"]
+        return [*self.compile_with("spring"), "shop.Orders", *addresses]
 
     def build_dubbo(self):
         self.save("java", "Orders.java")
