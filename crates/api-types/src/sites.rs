@@ -130,7 +130,7 @@ pub struct SiteLists {
     pub node: String,
     /// How the lists count.
     pub state: SiteState,
-    /// Seconds since the last successful poll; null without one.
+    /// Seconds since lists have last arrived, also stale ones; null without any.
     pub age_seconds: Option<u64>,
     /// The number of instances.
     pub instances: usize,
@@ -147,7 +147,7 @@ pub struct SiteLists {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum SiteState {
-    /// Read within 15 s. They count like those of a local source.
+    /// Read within 15 s, from a node that vouches for them. They count like those of a local source.
     Current,
     /// Read within 24 hours. They are used only if callers would have nothing to call.
     Stale,

@@ -192,12 +192,24 @@ impl Reader {
             true => return Ok(PollOutcome::More),
             false => {}
         }
+        // Missing lists are too old to come back.
+        if let Some(doubt) = self.doubt.filter(|_| self.freshness(now) == Freshness::Stale) {
+            self.keep_held(doubt);
+        }
         let lists = self.commit(room)?;
         if self.doubt.is_none() {
             self.cluster = KnownCluster::new(id);
             self.is_drained = response.is_drained;
         }
         Ok(PollOutcome::Success(lists))
+    }
+
+    fn keep_held(&mut self, doubt: ListsUnready) {
+        for (index, bucket) in &mut self.staged {
+            if let Some(former) = self.held.get(index) {
+                Arc::make_mut(bucket).keep_from(former, doubt);
+            }
+        }
     }
 
     fn stage(&mut self, buckets: Vec<Bucket>, room: usize) -> Result<(), PollError> {
@@ -221,11 +233,6 @@ impl Reader {
     }
 
     fn commit(&mut self, room: usize) -> Result<Vec<RemoteList>, PollError> {
-        for (index, bucket) in &mut self.staged {
-            if let Some((doubt, former)) = self.doubt.zip(self.held.get(index)) {
-                Arc::make_mut(bucket).keep_from(former, doubt);
-            }
-        }
         self.check_room(
             total_bytes((0..N_BUCKETS).filter_map(|index| self.newest(index))),
             room,

@@ -123,6 +123,13 @@ fn unready_lists_empty_no_cluster_until_their_sender_vouches_for_them() {
 }
 
 #[test]
+fn unready_lists_do_not_revive_missing_ones() {
+    let mut polls = Polls::having(1, &[1]);
+    polls.run(&[SILENT], 25 * 3600);
+    assert_eq!(polls.run(&[sender("west", Some("providers"), &[2])], 5), [[2]]);
+}
+
+#[test]
 fn another_cluster_counts_only_after_15_seconds_without_the_known_one() {
     let mut polls = Polls::having(2, &[1]);
     let beside = |known| [sender("new", None, &[9]), known];

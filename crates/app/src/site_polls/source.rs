@@ -54,17 +54,16 @@ impl Source {
         let progress = self.progress.lock().clone();
         let freshness = self.data.freshness.lock().unwrap_or(Freshness::Missing);
         let reader = self.data.reader.lock();
-        let age = reader.age(now);
         SourceStatus {
             source: self.name.clone(),
             revision: self.site.revision,
             has_polled: progress.has_polled,
-            unread_for: age.unwrap_or(now.since(self.data.began)),
+            unread_for: reader.age(now).unwrap_or(now.since(self.data.began)),
             lists: SiteLists {
                 namespace: self.name.namespace.to_string(),
                 node: node.to_owned(),
                 state: shown_state(freshness),
-                age_seconds: age.map(|age| age.0 / 1000),
+                age_seconds: reader.age_of_lists(now).map(|age| age.0 / 1000),
                 instances: reader.n_instances(),
                 last_error: progress.last_error,
                 skipped: reader.skipped().map(|text| Printable(text).to_string()).collect(),

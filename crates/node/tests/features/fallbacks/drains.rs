@@ -96,6 +96,22 @@ fn a_service_stays_whole_until_the_other_site_serves_each_of_its_clusters() {
 }
 
 #[test]
+fn a_shared_persistent_instance_stays_although_the_other_site_cannot_reach_it() {
+    let world = failed_over(1);
+    let persistent = |port, healthy| Instance {
+        is_persistent: true,
+        healthy,
+        ..Instance::at(IP, port)
+    };
+    world.register(&orders("prod"), vec![persistent(2, true), persistent(9, true)]);
+    let mut remote = list(&[1]);
+    remote.instances.push(Arc::new(persistent(2, false)));
+    world.receive(WEST, vec![remote], Current);
+    world.drain(Some(99));
+    assert_eq!(world.listed("prod"), [1, 2]);
+}
+
+#[test]
 fn a_drained_namespace_borrows_at_once_after_a_cold_start() {
     let world = started(&[rule("prod", WEST)], false);
     world.west_has(&[1]);
