@@ -1,17 +1,18 @@
-// Instances of another site on the page of a service, and the loss of that site in the overview.
+// Another site: its instances on the page of a service, its loss, and a drain towards it.
 import { Cluster } from './harness/cluster';
 import { test as base, expect } from './harness/fixtures';
-import { rowsOf } from './harness/locators';
+import { rowsOf, sideLink } from './harness/locators';
 import { NacosClient } from './harness/nacos-client';
 import { expectOnlyText, hostile } from './hostile';
 
-/** A new cluster sends no lists in its first 55 s. */
+/** Otherwise the lists of a new cluster are stale for 55 s. */
+const SHORT_GRACE = ['--orphan-gone', '1s', '--orphan-unreachable', '1s', '--orphan-slow-extra', '0s'];
 const FIRST_LISTS = { timeout: 120_000 };
 const UNTIL_STALE = { timeout: 60_000 };
 
 const test = base.extend<{ west: Cluster }>({
   west: async ({ cluster, namespace }, use) => {
-    const west = await Cluster.start(1, []);
+    const west = await Cluster.start(1, SHORT_GRACE);
     const site = { name: 'west' };
     const query = { namespace };
     try {
@@ -19,6 +20,7 @@ const test = base.extend<{ west: Cluster }>({
       await cluster.api('PUT', 'site', { query: site, body: { urls: [west.node(0).origin], namespaces: [namespace] } });
       await cluster.api('PUT', 'fallback', { query, body: { sources: [{ namespace, site: site.name }], force: true } });
       await use(west);
+      await cluster.api('DELETE', 'drain', { query });
       await cluster.api('DELETE', 'fallback', { query });
       await cluster.api('DELETE', 'site', { query: site });
     } finally {
@@ -54,4 +56,50 @@ test('a service of another site names it without a link, and turns stale with it
 
   await user.open();
   await expect(page.getByText('cannot read another site').first()).toContainText(`${namespace}@west is stale`);
+  await page.getByText('cannot read another site').first().click();
+  await expect(rowsOf(page, 'Lists of other sites')).toContainText(Array(3).fill('Stale'));
+  await expect(page.getByText('gave no current lists').first()).toContainText('the request has failed');
+  await expect(page.getByRole('figure', { name: 'Who reads whom' })).toContainText(/Stale.*west/);
+  await expect(rowsOf(page, 'Services that borrow now')).toContainText([source]);
+  await expect(rowsOf(page, 'Fallback rules')).toContainText([`${namespace}@west`]);
+  await expectOnlyText(page, 'name');
+  await user.checkAccessibility();
+
+  await sideLink(page, 'Services').click();
+  await page.getByRole('status').filter({ hasText: 'Callers of 1 service' }).getByRole('link').click();
+  await rows.getByRole('button', { name: 'Quarantine' }).click();
+  await expect(page.getByRole('dialog')).toContainText('the last borrowed instance');
+  await page.getByRole('dialog').getByRole('button', { name: 'Quarantine' }).click();
+  await expect(page.getByText('Nothing is borrowed now')).toBeVisible();
+  await sideLink(page, 'Overrides').click();
+  await expect(rowsOf(page, 'Overrides')).toContainText(['10.0.42.1:80']);
+});
+
+test('a namespace is drained after a dry run, and returns @long', async ({ page, user, west, namespace, connect }) => {
+  const remote = await NacosClient.connect(west.node(0), { namespace, token: west.token });
+  await remote.register('orders', { ip: '10.0.42.1', port: 80 });
+  const local = await connect();
+  for (const name of ['orders', hostile('name', 60)]) await local.register(name, { ip: '10.0.41.1', port: 80 });
+  await user.open({ path: '/cluster?tab=sites' });
+  await expect(rowsOf(page, 'Lists of other sites')).toContainText(Array(3).fill(/Current.*1$/), FIRST_LISTS);
+
+  const dialog = page.getByRole('dialog');
+  const drain = rowsOf(page, 'Drains').filter({ hasText: namespace });
+  await drain.getByRole('button', { name: 'Drain', exact: true }).click();
+  await expect(dialog).toContainText('1 service would move, and 1 would stay');
+  await expect(rowsOf(dialog, 'Services that stay')).toContainText(['no usable instance in cluster DEFAULT']);
+  await expectOnlyText(page, 'name');
+  await user.checkAccessibility();
+  await dialog.getByRole('button', { name: 'Drain', exact: true }).click();
+  await expect(drain).toContainText('Drained until');
+  await rowsOf(page, 'Services that borrow now').getByRole('link', { name: 'orders' }).click();
+  await expect(page.getByText(`${namespace} is drained`)).toBeVisible();
+
+  await sideLink(page, 'Overview').click();
+  await page.getByRole('link', { name: `${namespace} is drained` }).click();
+  await drain.getByRole('button', { name: 'End drain' }).click();
+  await dialog.getByRole('button', { name: 'End drain' }).click();
+  await expect(drain).toContainText('Not drained');
+  await expect(page.getByText('Nothing is borrowed now')).toBeVisible();
+  remote.close();
 });

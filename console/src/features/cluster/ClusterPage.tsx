@@ -1,10 +1,12 @@
-// The nodes and their store, repairs, switches and settings.
+// The nodes and their store, sites, repairs, switches and settings.
 import { useSearch } from '@tanstack/react-router';
 import { ListChecks, Scale } from 'lucide-react';
 import { useState } from 'react';
 import { call } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { keyIn, useSetParams } from '@/app/url-state';
+import { ClusterProblems } from '@/features/overview/Problems';
+import { SitesTab } from '@/features/sites/SitesTab';
 import { useMessages } from '@/i18n/messages';
 import { ofMembers } from '@/live/relevance';
 import { useNeeds, useSession } from '@/session/session';
@@ -60,10 +62,12 @@ export function ClusterPage() {
         value={tab}
         onChange={(tab) => setParams({ tab, node: undefined, show: undefined, text: undefined }, 'push')}
       >
+        {tab === 'nodes' && <ClusterProblems />}
         {tab === 'nodes' && <NodeTable list={nodes} />}
         {tab === 'nodes' && nodes.data && (
           <Store node={nodes.data.find(({ leader, report }) => leader && report)?.address} />
         )}
+        {tab === 'sites' && <SitesTab />}
         {tab === 'repairs' && <Repairs />}
         {tab === 'switches' && <Switches />}
         {tab === 'settings' && <NodeSettings nodes={nodes.data ?? []} />}

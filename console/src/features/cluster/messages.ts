@@ -4,7 +4,7 @@ import { defineMessages, formatNumber, plural } from '@/i18n/messages';
 export const clusterMessages = defineMessages({
   en: {
     title: 'Cluster',
-    tabs: { nodes: 'Nodes', repairs: 'Repairs', switches: 'Switches', settings: 'Settings' },
+    tabs: { nodes: 'Nodes', sites: 'Sites', repairs: 'Repairs', switches: 'Switches', settings: 'Settings' },
     states: { starting: 'Starting', up: 'Up', suspicious: 'Suspicious', down: 'Down', isolated: 'Isolated' },
     roles: {
       off: 'No store',
@@ -85,7 +85,7 @@ export const clusterMessages = defineMessages({
   },
   zh: {
     title: '集群管理',
-    tabs: { nodes: '节点列表', repairs: '数据修复', switches: '开关', settings: '节点配置' },
+    tabs: { nodes: '节点列表', sites: '站点', repairs: '数据修复', switches: '开关', settings: '节点配置' },
     states: { starting: '启动中', up: '正常', suspicious: '可疑', down: '失联', isolated: '已隔离' },
     roles: {
       off: '无存储',

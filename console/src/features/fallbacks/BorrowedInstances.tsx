@@ -1,12 +1,14 @@
 // The instances that the callers of a service get from other groups and namespaces.
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { addressParam } from '@/features/instances/instance';
 import { instanceMessages } from '@/features/instances/messages';
 import { useMessages } from '@/i18n/messages';
+import { useNeeds } from '@/session/session';
 import { hostAndPort } from '@/text/address';
 import { StateBadge } from '@/ui/Badge';
+import { Button } from '@/ui/Button';
 import { ListTable } from '@/ui/ListTable';
 import { ServiceLink } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
@@ -15,6 +17,7 @@ import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { fallbackMessages } from './messages';
+import { QuarantineDialog } from './QuarantineDialog';
 import { placeOf, type ServiceProps, useFallbackRule } from './rules';
 
 /** A service at another site has no page in this console. */
@@ -32,7 +35,9 @@ function Source({ instance: { source, site } }: { instance: Schema['BorrowedInst
 export function BorrowedInstances(props: ServiceProps): ReactNode {
   const t = useMessages(fallbackMessages);
   const common = useMessages(commonMessages);
-  const { weight } = useMessages(instanceMessages);
+  const { weight, actions } = useMessages(instanceMessages);
+  const needs = useNeeds().operate();
+  const [hiding, setHiding] = useState<Schema['BorrowedInstance']>();
   const enabled = Boolean(useFallbackRule(props)?.sources.length);
   // A reader without a permission for a source gets none of its events, so the list is polled.
   const request = call('GET', 'instances/borrowed', { query: props.service });
@@ -66,8 +71,21 @@ export function BorrowedInstances(props: ServiceProps): ReactNode {
             cell: (row) => <SafeText>{row.cluster}</SafeText>,
           },
           { header: common.metadata, secondary: true, cell: (row) => <MetadataTags metadata={row.metadata} /> },
+          // A local instance has its actions on the page of its source.
+          Boolean(list.data?.some((row) => row.site)) && {
+            header: common.actions,
+            width: 120,
+            align: 'end',
+            cell: (row) =>
+              row.site && (
+                <Button small needs={needs} onPress={() => setHiding(row)}>
+                  {actions.quarantine}
+                </Button>
+              ),
+          },
         ]}
       />
+      {hiding && <QuarantineDialog instance={hiding} isLast={list.total === 1} onClose={() => setHiding(undefined)} />}
     </Section>
   );
 }

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { scanOptions } from '@/features/service/scan-options';
+import { DrainBanners } from '@/features/sites/drain-notes';
 import { useMessages } from '@/i18n/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
@@ -16,7 +17,8 @@ export interface ServiceProps {
 
 const MOST_RULES = 1_000;
 
-const labelOf = (rule: Schema['Fallback']): string => `${rule.namespace}/${rule.group ?? '*'}/${rule.service ?? '*'}`;
+export const labelOf = (rule: Schema['Fallback']): string =>
+  `${rule.namespace}/${rule.group ?? '*'}/${rule.service ?? '*'}`;
 
 /** `NAMESPACE[/GROUP][@SITE]`. Reports have the site in the namespace, as in `prod@west`. */
 export function placeOf(source: Schema['FallbackSource']): string {
@@ -50,6 +52,7 @@ export function FallbackRule(props: ServiceProps): ReactNode {
       <Banner tone="neutral">
         <SafeText>{text}</SafeText>
       </Banner>
+      {remote.length > 0 && <DrainBanners fallback={fallback} />}
       {obstacles.map((obstacle) => (
         <Banner key={obstacle} tone="warning">
           <SafeText>{obstacle}</SafeText>

@@ -101,7 +101,7 @@ export function ChangeDialog({ change, instances, onDone, onClose }: Props) {
 }
 
 /** The fields of a change, and its body; none while the input is wrong. */
-function useChangeForm(change: Change, instances: Instance[]) {
+export function useChangeForm(change: Change, instances: Instance[]) {
   const t = useMessages(instanceMessages);
   const single = instances.length === 1 ? instances[0] : undefined;
   const laidOver = single?.overrides.find(({ kind }) => kind === 'metadata')?.metadata ?? {};

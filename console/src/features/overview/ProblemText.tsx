@@ -1,6 +1,7 @@
 // What a problem or a note says, after the name of its service, configuration or node.
 import type { ReactElement } from 'react';
 import type { Schema } from '@/api/client';
+import { DrainNote } from '@/features/sites/drain-notes';
 import { useMessages } from '@/i18n/messages';
 import { QualifiedName } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
@@ -12,6 +13,8 @@ export function keyOf({ kind, subject, node, message }: Schema['Problem']): stri
 
 export function ProblemText({ problem }: { problem: Schema['Problem'] }): ReactElement {
   const t = useMessages(overviewMessages);
+  if (problem.kind === 'readBySites' && problem.until)
+    return <DrainNote namespace={problem.message ?? ''} until={problem.until} />;
   return (
     <>
       <strong>

@@ -4,10 +4,11 @@ import { Link, type LinkOptions } from '@tanstack/react-router';
 import { ChevronRight } from 'lucide-react';
 import { type ReactElement, useState } from 'react';
 import { call, type Schema } from '@/api/client';
+import { useApi } from '@/api/query';
 import { toneOf, useRollouts } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
-import { TONE_ICONS } from '@/ui/Badge';
+import { TONE_ICONS, type Tone } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { PlaceTag } from '@/ui/links';
 import { Section } from '@/ui/Page';
@@ -19,9 +20,11 @@ import { keyOf, ProblemText } from './ProblemText';
 
 type Problem = Schema['Problem'];
 
+const NODES: LinkOptions = { to: '/cluster' };
 const SHOWN_AT_FIRST = 6;
 const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind', 'rolloutPaused'];
 const LOCKOUTS: Problem['kind'][] = ['tokensRevoked', 'tokenKeyUnknown', 'credentialsRefused', 'permissionsMissing'];
+const OF_SITES: Problem['kind'][] = ['siteUnreachable', 'siteUnknown', 'readBySites'];
 
 function hasOnlySubscribers({ kind, unregistered }: Problem): boolean {
   return unregistered || kind === 'interfaceUnregistered';
@@ -34,7 +37,8 @@ function linkOf(problem: Problem): LinkOptions {
   if (kind === 'tokenExpires') return { to: '/administration', search: { tab: 'tokens' } };
   if (LOCKOUTS.includes(kind)) return { to: '/administration', search: { tab: 'audit' } };
   if (kind === 'productionLinked') return { to: '/administration', search: { tab: 'namespaces' } };
-  if (!subject) return { to: '/cluster' };
+  if (OF_SITES.includes(kind)) return { to: '/cluster', search: { tab: 'sites' } };
+  if (!subject) return NODES;
   if (kind === 'listenersBehind' || kind === 'secretsDenied' || kind === 'secretsRefused')
     return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
   if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };
@@ -72,6 +76,31 @@ export function Notes({ notes = [] }: { notes: Problem[] | undefined }): ReactEl
     <Section title={t.notes}>
       <ProblemList problems={notes} total={notes.length} areNotes />
     </Section>
+  );
+}
+
+/** Repeats what leads to the list of nodes, in which such a node may look well. */
+export function ClusterProblems(): ReactElement {
+  const { data } = useApi(call('GET', 'overview', { query: { minutes: 0 } }), { live: false, pollMs: 10_000 });
+  const banner = (all: Problem[] | undefined, tone: Tone): ReactElement | false => {
+    const meant = all?.filter((problem) => linkOf(problem) === NODES) ?? [];
+    return (
+      meant.length > 0 && (
+        <Banner tone={tone}>
+          {meant.map((problem) => (
+            <p key={keyOf(problem)}>
+              <ProblemText problem={problem} />
+            </p>
+          ))}
+        </Banner>
+      )
+    );
+  };
+  return (
+    <>
+      {banner(data?.problems, 'bad')}
+      {banner(data?.notes, 'warning')}
+    </>
   );
 }
 

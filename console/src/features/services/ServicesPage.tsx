@@ -6,6 +6,7 @@ import { call, type Schema } from '@/api/client';
 import { fetchAll, usePagedList } from '@/api/paged-list';
 import { useApi } from '@/api/query';
 import { keyIn, useSetParams } from '@/app/url-state';
+import { BorrowingBanner } from '@/features/sites/borrowing';
 import { useMessages } from '@/i18n/messages';
 import { inNamespace } from '@/live/relevance';
 import { useNamespace, useNamespaceDetails } from '@/session/namespace';
@@ -109,6 +110,7 @@ export function ServicesPage() {
   const reset = () => setParams({ text: undefined, inGroup: undefined, state: undefined });
   return (
     <Page title={t.title} namespace={namespace} actions={actions}>
+      <BorrowingBanner namespace={namespace} />
       <Toolbar>
         <FilterField label={t.filter} value={search.text} onChange={(text) => setParams({ text })} />
         <ValueFilter
