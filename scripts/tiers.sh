@@ -160,7 +160,7 @@ tier_ecosystem() {
   scripts/identity-providers.sh keycloak >/dev/null
   prepare_site_clients
   with_program
-  ignored_tests --test long -- ecosystem:: --skip migration::
+  ignored_tests --test long -- ecosystem:: sites::drains:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
   step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Spring Dubbo
   step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
@@ -326,7 +326,7 @@ tier_deploy() {
   needs ip iproute2
   with_optimised_program
   step unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
-  ignored_tests --test native -- dns::resolvers:: dns::member_names::
+  ignored_tests --test native -- dns::resolvers:: dns::member_names:: sites::host_names::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
   RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests recreation
   step scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"

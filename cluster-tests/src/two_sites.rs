@@ -9,6 +9,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use reqwest::Method;
+use serde_json::json;
 use tokio::time::sleep;
 
 use crate::authority::Authority;
@@ -32,7 +34,7 @@ pub const DNS_PORT: &str = "8600";
 
 const N_NODES: usize = 3;
 const ROUND_TRIP: Duration = Duration::from_millis(100);
-/// A new cluster sends no lists for 55 s.
+/// A new cluster sends no current lists for 55 s.
 const STATE_TIMEOUT: Duration = Duration::from_secs(120);
 /// Each report asks all members, so a quicker pace would show in measurements.
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
@@ -210,6 +212,27 @@ impl DataCentre {
         reached
             .await
             .with_context(|| format!("the remote lists at {} are not {state}", self.name))
+    }
+
+    /// Waits until each running node vouches for its lists.
+    ///
+    /// # Errors
+    /// One does not within two minutes.
+    pub async fn vouches(&self) -> Result<()> {
+        for http in self.cluster.running().map(Node::operator) {
+            try_eventually(STATE_TIMEOUT, || async {
+                sleep(REPORT_INTERVAL).await;
+                let request = http.request(Method::POST, "/rollcall/v1/lists?namespace=public");
+                let response = http
+                    .send(request.json(&json!({"digests": [], "probe": true})))
+                    .await?
+                    .json()?;
+                ensure!(response["unready"].is_null(), "{response}");
+                Ok(())
+            })
+            .await?;
+        }
+        Ok(())
     }
 
     /// Waits until each running node lists exactly these addresses.

@@ -1,5 +1,5 @@
-//! Measures three nodes that read 100,000 instances in 10,000 services from another site, and prints each figure beside its target.
-//! Only wrong lists fail the test. All six nodes share the machine, and each connection between the sites has 100 Mbit/s.
+//! Measures three nodes that read 100,000 instances or a deployment from another site, and prints each figure beside its target.
+//! Only wrong lists fail a test. All six nodes share the machine, and each connection between the sites has 100 Mbit/s.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -23,6 +23,8 @@ const IDLE_WINDOW: Duration = Duration::from_secs(20);
 const BITS_PER_SECOND: u64 = 100_000_000;
 const FIRST_PORT: u16 = 8080;
 const CHANGED_PORT: u16 = 8081;
+const N_INTERFACES: usize = 30;
+const POLLS: &str = "rollcall_site_polls_total";
 
 fn service(number: usize) -> Service {
     Service::new(format!("service-{number:05}")).namespace("prod")
@@ -89,6 +91,86 @@ async fn three_nodes_follow_100_000_remote_instances() -> Result<()> {
     changes(&providers, &callers).await.context("changes")?;
     try_join_all(callers.iter().map(gets_every_list)).await?;
     Ok(())
+}
+
+/// An application has 100 pods and 30 Dubbo interfaces. Each second, one pod starts or stops.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh soak"]
+async fn three_nodes_follow_a_deployment() -> Result<()> {
+    const N_PODS: u32 = 100;
+    const N_REPLACED: u32 = 15;
+    let sites = Box::pin(TwoSites::start(&["prod"], None)).await?;
+    let TwoSites { east, west, .. } = &sites;
+    west.proxies[0].set_rate(BITS_PER_SECOND);
+    let mut pods = Vec::new();
+    for number in 0..N_PODS {
+        pods.push(dubbo_pod(west, number).await?);
+    }
+    east.set_site(west, &["prod"]).await?;
+    east.reaches_state("current").await?;
+
+    let polls_before = metric(east, POLLS).await?;
+    let bytes_before = bytes_on_link(west);
+    let began = Instant::now();
+    let mut pace = interval(Duration::from_secs(1));
+    for (pod, number) in pods.iter_mut().zip(0..N_REPLACED) {
+        pace.tick().await;
+        for interface in 0..N_INTERFACES {
+            pod.deregister(&service(interface), &dubbo_instance(number, interface))
+                .await?;
+        }
+        pace.tick().await;
+        *pod = dubbo_pod(west, N_PODS + number).await?;
+    }
+    pace.tick().await;
+    let seconds = began.elapsed().as_secs_f64();
+    let megabits = (bytes_on_link(west) - bytes_before) * 8.0 / 1e6;
+    let n_polls = metric(east, POLLS).await? - polls_before;
+    report(
+        "a deployment, on the link",
+        &format!("{:.1} Mbit/s", megabits / seconds),
+        "6 Mbit/s",
+    );
+    // A busy machine polls less often, which must not pass for a saving.
+    let at_full_pace = megabits / n_polls * east.cluster.nodes().len() as f64;
+    println!(
+        "  {n_polls} polls in {seconds:.0} s; {at_full_pace:.1} Mbit/s at one poll of each reader a second"
+    );
+
+    east.operate("fallbacks set -n prod --to prod@west").await?;
+    let mut live =
+        Vec::from_iter((N_REPLACED..N_PODS + N_REPLACED).map(|pod| dubbo_instance(pod, 0).address()));
+    live.sort();
+    east.lists(&service(0), &live).await
+}
+
+async fn dubbo_pod(west: &DataCentre, number: u32) -> Result<Client> {
+    let pod = west.client(number as usize % west.cluster.nodes().len()).await?;
+    for interface in 0..N_INTERFACES {
+        pod.register(&service(interface), &dubbo_instance(number, interface))
+            .await?;
+    }
+    Ok(pod)
+}
+
+/// Addresses, process ids and times differ, so that the lists compress no better than real ones.
+fn dubbo_instance(pod: u32, interface: usize) -> Instance {
+    let scattered = pod * 40_503 % 65_536;
+    let name = format!("com.example.shop.order.api.Order{interface}QueryService");
+    let methods = [
+        "cancel", "count", "create", "export", "find", "list", "refund", "update",
+    ];
+    let parameters = format!(
+        "anyhost=true&application=order-center&background=false&category=providers&deprecated=false&dubbo=2.0.2&dynamic=true\
+         &generic=false&interface={name}&path={name}&methods={}&pid={}&prefer.serialization=hessian2,fastjson2&protocol=dubbo\
+         &release=3.3.4&revision=1.42.0&service-name-mapping=true&side=provider&timeout=3000&version=1.0.0&timestamp={}",
+        methods.map(|verb| format!("{verb}Order{interface}")).join(","),
+        scattered % 9_973,
+        1_800_000_000_000 + u64::from(scattered) * 977 + interface as u64 * 37,
+    );
+    let bare = Instance::at(&Ipv4Addr::from_bits(0x7f40_0000 + scattered).to_string(), 20880);
+    let pairs = parameters.split('&').filter_map(|pair| pair.split_once('='));
+    pairs.fold(bare, |instance, (key, value)| instance.meta(key, value))
 }
 
 async fn provider(west: &DataCentre, first: usize) -> Result<Client> {
@@ -161,7 +243,6 @@ async fn first_read(sites: &TwoSites) -> Result<()> {
 }
 
 async fn idle_polls(sites: &TwoSites, unpolled_cpu: Duration) -> Result<()> {
-    const POLLS: &str = "rollcall_site_polls_total";
     let TwoSites { east, west, .. } = sites;
     let polls_before = metric(east, POLLS).await?;
     let bytes_before = bytes_on_link(west);

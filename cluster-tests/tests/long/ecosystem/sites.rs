@@ -1,6 +1,6 @@
 //! Spring, Dubbo, official SDKs and dig at east use providers at west, whose clock is an hour ahead.
 //!
-//! The steps share one test, because a new cluster sends no lists for 55 s. Only the clusters' link is cut: calls still cross.
+//! The steps share one test, because a new cluster sends no current lists for 55 s. Only the clusters' link is cut: calls still cross.
 
 use std::time::Instant;
 

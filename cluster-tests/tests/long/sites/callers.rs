@@ -24,12 +24,21 @@ pub(super) struct Caller {
 
 impl Caller {
     pub(super) fn start_all(cluster: &Cluster) -> Result<Vec<Self>> {
-        let mut callers = Vec::new();
-        for sdk in SDKS {
-            let program = Program::start(&command_of(&format!("{sdk}-login"))?, cluster)?;
-            callers.push(Caller { sdk, program });
-        }
-        Ok(callers)
+        SDKS.into_iter().map(|sdk| Self::start(sdk, cluster)).collect()
+    }
+
+    pub(super) fn start(sdk: &'static str, cluster: &Cluster) -> Result<Self> {
+        let program = Program::start(&command_of(&format!("{sdk}-login"))?, cluster)?;
+        Ok(Caller { sdk, program })
+    }
+
+    /// The sorted addresses of each list that a Java listener has held.
+    pub(super) async fn history(&mut self, service: &Service) -> Result<Vec<Vec<String>>> {
+        let answer = self.ask(&format!("history {}", service.name)).await?;
+        let lists = answer.trim_start_matches("done ").split(';');
+        let mut lists = Vec::from_iter(lists.map(|list| Vec::from_iter(list.split(',').map(String::from))));
+        lists.dedup();
+        Ok(lists)
     }
 
     /// Subscribes with a new client that knows all nodes.

@@ -260,6 +260,8 @@ impl<'a> Stage<'a> {
         east.lists(&self.only_east.service, &self.only_east.addresses)
             .await?;
         self.callers_hold(&stale).await.context("before healing")?;
+        // All nodes of east have restarted, and their grace period is no part of the healing.
+        east.vouches().await?;
         self.sites.set_link(LinkState::Open);
         let healed = Instant::now();
         self.nodes_list_everything().await?;

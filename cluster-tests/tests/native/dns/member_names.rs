@@ -13,25 +13,37 @@ use tempfile::TempDir;
 const INSIDE: &str = "CLUSTER_TESTS_IN_NAMESPACE";
 
 /// Starts the present test again inside the network, and runs `test` there with a directory for the nodes.
-async fn isolated(test: impl AsyncFnOnce(&TempDir) -> Result<()>) -> Result<()> {
+pub(crate) async fn isolated(test: impl AsyncFnOnce(&TempDir) -> Result<()>) -> Result<()> {
     if std::env::var_os(INSIDE).is_some() {
         return test(&tempfile::tempdir()?).await;
     }
     unpacked().await?;
-    let status = isolation::rerun()?.env(INSIDE, "1").status().await?;
+    // Clusters name their folders after the pid, which is 1 in each of these tests.
+    let temporary = tempfile::tempdir()?;
+    let status = isolation::rerun()?
+        .env(INSIDE, "1")
+        .env("TMPDIR", temporary.path())
+        .status()
+        .await?;
     ensure!(status.success(), "{status}");
     Ok(())
 }
 
 /// Says that the pods are on these machines. Each has a name of its own, and `all.test` has both addresses of each.
 async fn name_server(machines: [u8; 3]) -> Result<Daemon> {
-    let mut settings =
-        String::from("no-resolv\nno-hosts\nlocal=/#/\nbind-interfaces\nlisten-address=10.77.0.53\n");
+    let mut records = String::new();
     for (pod, n) in machines.iter().enumerate() {
-        settings += &format!(
+        records += &format!(
             "host-record=pod-{pod}.test,10.77.0.{n}\nhost-record=all.test,10.77.0.{n},2001:db8::{n}\n"
         );
     }
+    serve_records(&records).await
+}
+
+/// Starts the name server of the network with these settings of dnsmasq.
+pub(crate) async fn serve_records(records: &str) -> Result<Daemon> {
+    let settings =
+        format!("no-resolv\nno-hosts\nlocal=/#/\nbind-interfaces\nlisten-address=10.77.0.53\n{records}");
     Daemon::start(
         "dnsmasq",
         &["--no-daemon", "-C"],

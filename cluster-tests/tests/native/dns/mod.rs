@@ -2,7 +2,7 @@
 
 mod fallbacks;
 #[cfg(feature = "all")]
-mod member_names;
+pub(crate) mod member_names;
 #[cfg(feature = "all")]
 mod port;
 #[cfg(feature = "all")]

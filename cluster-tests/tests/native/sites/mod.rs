@@ -5,6 +5,8 @@ mod access;
 mod drains;
 #[cfg(feature = "extended")]
 mod fake_sender;
+#[cfg(feature = "all")]
+mod host_names;
 #[cfg(feature = "extended")]
 mod limits;
 #[cfg(feature = "extended")]

@@ -76,7 +76,8 @@ export const overviewMessages = defineMessages({
       memoryHigh: () => 'uses more than 70 % of memory_limit, and refuses new clients at 75 %',
       memberListsDiffer: () => 'has another member list than a peer, or cannot use the newest one',
       loginsDiffer: () => 'serves everybody, while other nodes ask for a login. Set “auth” alike',
-      peerPortOpen: () => 'accepts members without a cluster secret, or with a well-known one. Set “cluster_secret_file”',
+      peerPortOpen: () =>
+        'accepts members without a cluster secret, or with a well-known one. Set “cluster_secret_file”',
       pushesOff: () => 'The switch “pushEnabled” is off, so subscribers learn of changes late',
       limitReached: () => 'has just refused calls above a limit',
       limitNear: () => 'has used 80 % or more of a limit. “rollcall status” names it',

@@ -72,6 +72,9 @@ public final class Login {
             case "emptied" -> {
                 return seen.wasEmptied();
             }
+            case "history" -> {
+                return seen.history();
+            }
             case "register" -> naming.registerInstance(words[2], "10.9.0.1", 8080);
             case "subscribe" -> naming.subscribe(name, seen);
             case "publish" -> Configurations.publish(configurations, words[2], words[3]);

@@ -7,19 +7,24 @@ import com.alibaba.nacos.api.naming.listener.Event;
 import com.alibaba.nacos.api.naming.listener.EventListener;
 import com.alibaba.nacos.api.naming.listener.NamingEvent;
 import com.alibaba.nacos.api.naming.pojo.Instance;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /** The last list that a subscriber got. */
 public final class Seen implements EventListener {
     private final AtomicInteger calls = new AtomicInteger();
+    private final Deque<String> history = new ConcurrentLinkedDeque<>();
     private volatile List<Instance> now = List.of();
     private volatile boolean wasEmptied;
 
     @Override
     public void onEvent(Event event) {
-        now = List.copyOf(((NamingEvent) event).getInstances());
+        var list = List.copyOf(((NamingEvent) event).getInstances());
+        history.add(String.join(",", Rows.addresses(list)));
+        now = list;
         wasEmptied |= now.isEmpty();
         calls.incrementAndGet();
     }
@@ -30,6 +35,11 @@ public final class Seen implements EventListener {
 
     public boolean wasEmptied() {
         return wasEmptied;
+    }
+
+    /** The addresses of each list so far. */
+    public String history() {
+        return String.join(";", history);
     }
 
     public int calls() {
