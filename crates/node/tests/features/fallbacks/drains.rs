@@ -9,6 +9,8 @@ use super::cold_start::started;
 use super::sites::{WEST, failed_over, list, west_before};
 use super::*;
 
+type Step = fn(&World);
+
 impl World {
     fn drain(&self, seconds: Option<u64>) {
         self.alone.call(|node, turn| {
@@ -29,7 +31,7 @@ fn each_move_and_return_is_one_push() {
     let mut world = failed_over(1);
     world.publish("prod", &[8, 9]);
     world.pushes();
-    let steps: [(fn(&World), [u16; 2]); 6] = [
+    let steps: [(Step, [u16; 2]); 6] = [
         (|world| world.drain(Some(99)), [1, 2]),
         (|world| world.west_becomes(Stale), [8, 9]),
         (|world| world.west_becomes(Current), [1, 2]),
