@@ -277,8 +277,7 @@ impl Engine {
         self.members.note_store_behind(is_behind);
     }
 
-    /// Notes whether this member is too far behind with its work to tell who is silent. Others own its services from the next
-    /// tick on.
+    /// Notes whether this member is too busy to tell who is silent. Others own its services from the next tick on.
     pub fn note_swamped(&self, is_swamped: bool, now: Now) {
         self.hold_down.note_swamped(is_swamped, now.mono);
     }
