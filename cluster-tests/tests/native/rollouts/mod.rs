@@ -11,6 +11,8 @@ pub(crate) mod fleet;
 mod layouts;
 #[cfg(feature = "extended")]
 mod limits;
+#[cfg(feature = "extended")]
+mod moves;
 #[cfg(feature = "all")]
 mod python;
 mod sharing;
