@@ -228,6 +228,7 @@ async fn longest_pause(http: &Http, began: Clock) -> Duration {
 async fn writes_go_on_after_each_fault() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
     for fault in [
+        "none",
         "kill another",
         "kill",
         "stop",
@@ -243,6 +244,7 @@ async fn writes_go_on_after_each_fault() -> Result<()> {
             let [leader, other, asked] = [0, 1, 2].map(|n| cluster.node((at + n) % 3));
             let began = Clock::now();
             match fault {
+                "none" => {}
                 "kill another" => other.kill(),
                 "kill" => leader.kill(),
                 "stop" => leader.terminate(),

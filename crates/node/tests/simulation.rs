@@ -9,6 +9,8 @@
 
 mod sim;
 
+use std::collections::BTreeMap;
+
 use rollcall_node::Fault;
 use sim::{Plan, Report, run};
 
@@ -79,7 +81,7 @@ fn is_thorough() -> bool {
 }
 
 /// Runs a plan; an invariant that broke is told at once, since others may follow for hours.
-fn run_plan(plan: Plan) -> Option<Report> {
+fn run_plan(plan: Plan) -> Result<Report, &'static str> {
     let print_trace = std::env::var_os("ROLLCALL_SIM_TRACE").is_some();
     let result = run(Plan { print_trace, ..plan });
     if let Err(broken) = &result {
@@ -88,21 +90,48 @@ fn run_plan(plan: Plan) -> Option<Report> {
             plan.seed, broken.invariant, broken.what, plan.seed
         );
     }
-    result.ok()
+    result.map_err(|broken| broken.invariant)
 }
 
 /// Seeds of each kind of plan in the long run.
 const MANY_SEEDS: u64 = 4_000;
 
-/// Seeds that break an invariant, with their plans. The long run fails for any other seed, and for one of these that passes.
-const KNOWN_FAILURES: &[(&str, u64)] = &[
+/// A seed of a plan, and the invariant that it breaks.
+struct KnownFailure {
+    plan: &'static str,
+    seed: u64,
+    invariant: &'static str,
+}
+
+const fn known(plan: &'static str, seed: u64, invariant: &'static str) -> KnownFailure {
+    KnownFailure {
+        plan,
+        seed,
+        invariant,
+    }
+}
+
+/// The long run fails for any other seed or invariant, and for one of these that passes.
+const KNOWN_FAILURES: &[KnownFailure] = &[
     // An HTTP client registers again on the smaller side. The larger side expires its former row before the first heartbeat.
-    ("partitioned", 451),
-    ("parted_for_long", 802),
+    known(
+        "partitioned",
+        451,
+        "a live provider is in every ready node's list",
+    ),
+    known(
+        "parted_for_long",
+        802,
+        "a live provider is in every ready node's list",
+    ),
     // A deregistration is stamped 0.7 s before the earlier registration on the other side, whose clock is ahead.
-    ("parted_for_long", 727),
+    known(
+        "parted_for_long",
+        727,
+        "a node that could know of a deregistration does not list the row",
+    ),
     // Two restarts of all nodes, a partition and a clock step: an earlier tombstone outranks a row in a disk snapshot.
-    ("stormy", 311),
+    known("stormy", 311, "a serving node lists what its snapshot had"),
 ];
 
 /// Takes long; `ROLLCALL_SEEDS` sets another number of seeds of each kind.
@@ -139,23 +168,36 @@ fn invariants_hold_in_many_seeds() {
 }
 
 /// A line for each seed of a plan that has failed and is not `known` to, or the reverse.
-fn unexpected_results(plan: &str, seeds: &[u64], failed: &[u64], known: &[(&str, u64)]) -> Vec<String> {
-    let judge = |seed: &u64| match (failed.contains(seed), known.contains(&(plan, *seed))) {
-        (true, false) => Some(format!("{plan} {seed} breaks an invariant")),
-        (false, true) => Some(format!("{plan} {seed} passes: remove it from KNOWN_FAILURES")),
-        _ => None,
+fn unexpected_results(
+    plan: &str,
+    seeds: &[u64],
+    failed: &BTreeMap<u64, &str>,
+    known: &[KnownFailure],
+) -> Vec<String> {
+    let judge = |seed: &u64| {
+        let entry = known
+            .iter()
+            .find(|entry| entry.plan == plan && entry.seed == *seed);
+        match failed.get(seed).copied() {
+            broken if broken == entry.map(|entry| entry.invariant) => None,
+            Some(invariant) => Some(format!("{plan} {seed} breaks the invariant: {invariant}")),
+            None => Some(format!("{plan} {seed} passes: remove it from KNOWN_FAILURES")),
+        }
     };
     seeds.iter().filter_map(judge).collect()
 }
 
 #[test]
 fn an_unlisted_failure_and_a_listed_seed_that_passes_are_unexpected() {
-    let known = [("dark", 1), ("stormy", 2), ("dark", 3), ("dark", 9)];
+    let listed = [("dark", 1), ("stormy", 2), ("dark", 3), ("dark", 5), ("dark", 9)]
+        .map(|(plan, seed)| known(plan, seed, "a"));
+    let failed = BTreeMap::from([(1, "a"), (2, "a"), (5, "b")]);
     assert_eq!(
-        unexpected_results("dark", &[1, 2, 3, 4], &[1, 2], &known),
+        unexpected_results("dark", &[1, 2, 3, 4, 5], &failed, &listed),
         [
-            "dark 2 breaks an invariant",
-            "dark 3 passes: remove it from KNOWN_FAILURES"
+            "dark 2 breaks the invariant: a",
+            "dark 3 passes: remove it from KNOWN_FAILURES",
+            "dark 5 breaks the invariant: b"
         ]
     );
 }
@@ -189,7 +231,8 @@ type PlanOf = fn(u64) -> Plan;
 struct Runs {
     n_seeds: usize,
     total: Report,
-    failed: Vec<u64>,
+    /// The invariant that each failed seed has broken.
+    failed: BTreeMap<u64, &'static str>,
 }
 
 /// Runs the plans of all seeds that are asked for, on all cores; the invariants must hold in all of them.
@@ -235,8 +278,10 @@ fn run_seeds(plan: PlanOf, seeds: &[u64]) -> Runs {
                     let mut part = Runs::default();
                     for seed in mine {
                         match run_plan(plan(seed)) {
-                            Some(report) => part.total += report,
-                            None => part.failed.push(seed),
+                            Ok(report) => part.total += report,
+                            Err(invariant) => {
+                                part.failed.insert(seed, invariant);
+                            }
                         }
                     }
                     part
@@ -445,10 +490,7 @@ mod slow {
                 };
                 let planted = Some(fault);
                 let broken = run(Plan { planted, ..plan }).err()?;
-                assert!(
-                    run_plan(plan).is_some(),
-                    "seed {seed} also fails without {fault:?}"
-                );
+                assert!(run_plan(plan).is_ok(), "seed {seed} also fails without {fault:?}");
                 Some((seed, broken.invariant))
             });
             match caught {
