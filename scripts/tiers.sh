@@ -357,7 +357,8 @@ tier_combined() {
   needs ip iproute2
   scripts/dns-clients.sh >/dev/null
   with_program
-  COMBINED_AT_ONCE=${COMBINED_AT_ONCE:-$cpus} ignored_tests --test long -- combined::
+  export COMBINED_AT_ONCE=${COMBINED_AT_ONCE:-$cpus}
+  ignored_tests --test long -- combined::
 }
 
 tier_kubernetes() {
