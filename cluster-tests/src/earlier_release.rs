@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 
-/// A release whose members work beside those of today.
+/// A release whose members work beside those of today. For later ones, see [`program_of`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EarlierRelease {
     /// `9fd9bf0`, the oldest one.
@@ -19,8 +19,6 @@ pub enum EarlierRelease {
     V0_4,
     /// `9cdebdbd`, which is 0.5.0.
     V0_5,
-    /// `05d504fe`, which is 0.6.0.
-    V0_6,
 }
 
 impl EarlierRelease {
@@ -29,16 +27,23 @@ impl EarlierRelease {
     /// # Errors
     /// The variable that names it is not set.
     pub fn program(self) -> Result<PathBuf> {
-        let variable = match self {
-            EarlierRelease::Former => "CLUSTER_TESTS_FORMER_PROGRAM",
-            EarlierRelease::Previous => "CLUSTER_TESTS_PREVIOUS_PROGRAM",
-            EarlierRelease::Last => "CLUSTER_TESTS_LAST_PROGRAM",
-            EarlierRelease::V0_3 => "CLUSTER_TESTS_0_3_PROGRAM",
-            EarlierRelease::V0_4 => "CLUSTER_TESTS_0_4_PROGRAM",
-            EarlierRelease::V0_5 => "CLUSTER_TESTS_0_5_PROGRAM",
-            EarlierRelease::V0_6 => "CLUSTER_TESTS_0_6_PROGRAM",
-        };
-        let path = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
-        Ok(path.into())
+        program_of(match self {
+            EarlierRelease::Former => "FORMER",
+            EarlierRelease::Previous => "PREVIOUS",
+            EarlierRelease::Last => "LAST",
+            EarlierRelease::V0_3 => "0_3",
+            EarlierRelease::V0_4 => "0_4",
+            EarlierRelease::V0_5 => "0_5",
+        })
     }
+}
+
+/// The program of a release such as `0_6`, which the variable `CLUSTER_TESTS_0_6_PROGRAM` names.
+///
+/// # Errors
+/// The variable is not set.
+pub fn program_of(release: &str) -> Result<PathBuf> {
+    let variable = format!("CLUSTER_TESTS_{release}_PROGRAM");
+    let path = std::env::var_os(&variable).with_context(|| format!("{variable} is not set"))?;
+    Ok(path.into())
 }

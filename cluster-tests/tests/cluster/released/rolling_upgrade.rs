@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
-use cluster_tests::earlier_release::EarlierRelease;
+use cluster_tests::earlier_release::{EarlierRelease, program_of};
 use cluster_tests::{Cluster, Instance, SdkClient, Service, Watch, binary, eventually, replicas};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -111,49 +111,50 @@ async fn causes_reach_upgraded_members(cluster: &Cluster) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_is_upgraded_node_by_node_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::Former).await
+    upgrade_and_take_back(EarlierRelease::Former.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_the_previous_release_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::Previous).await
+    upgrade_and_take_back(EarlierRelease::Previous.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_0_2_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::Last).await
+    upgrade_and_take_back(EarlierRelease::Last.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_0_3_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::V0_3).await
+    upgrade_and_take_back(EarlierRelease::V0_3.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_0_4_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::V0_4).await
+    upgrade_and_take_back(EarlierRelease::V0_4.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_0_5_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::V0_5).await
+    upgrade_and_take_back(EarlierRelease::V0_5.program()?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_0_6_is_upgraded_and_taken_back() -> Result<()> {
-    upgrade_and_take_back(EarlierRelease::V0_6).await
+    upgrade_and_take_back(program_of("0_6")?).await
 }
 
 /// The oldest release knows neither edits nor causes.
-async fn upgrade_and_take_back(release: EarlierRelease) -> Result<()> {
-    let former = release.program()?;
-    let is_oldest = release == EarlierRelease::Former;
+async fn upgrade_and_take_back(former: std::path::PathBuf) -> Result<()> {
+    let is_oldest = EarlierRelease::Former
+        .program()
+        .is_ok_and(|oldest| oldest == former);
     let cluster = Cluster::builder(3)
         .hold_back(0)
         .hold_back(1)

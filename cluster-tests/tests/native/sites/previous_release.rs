@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use cluster_tests::earlier_release::EarlierRelease;
+use cluster_tests::earlier_release::{EarlierRelease, program_of};
 use cluster_tests::{binary, replicas};
 use reqwest::Method;
 use serde_json::json;
@@ -137,7 +137,7 @@ async fn with_a_rule_left_in_place_the_old_release_serves_and_borrows_nothing() 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn a_drain_waits_for_members_of_0_6_and_names_its_readers() -> Result<()> {
-    let old = EarlierRelease::V0_6.program()?.canonicalize()?;
+    let old = program_of("0_6")?.canonicalize()?;
     let east = site_of(&old, 1).await?;
     let west = site_of(&old, 3).await?;
     for (site, address) in [(&east, AT_EAST), (&west, AT_WEST)] {
