@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 
 use super::stage::{N_MEMBERS, Stage};
-use super::timeline::{Limits, secs};
+use super::timeline::{Limits, after, secs};
 
 /// Ends when it is time for the repair.
 pub(super) type Hold<'a> = LocalBoxFuture<'a, ()>;
@@ -120,7 +120,8 @@ async fn restart(stage: &Stage, node: &Node) -> Result<()> {
 
 async fn rolling_restart(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     let cluster = &stage.west.cluster;
-    for node in cluster.nodes().iter().cycle().skip(stage.victim).take(N_MEMBERS) {
+    for (node, time) in cluster.nodes().iter().cycle().skip(stage.victim).zip([0, 20, 40]) {
+        after(&stage.timeline.began, secs(time)).await;
         restart(stage, node).await?;
         cluster.ready().await;
     }
