@@ -93,6 +93,7 @@ async fn direct(
     let hold = async {
         after(&timeline.began, HOLD).await;
         let _ = timeout(2 * UNREPORTED, until(|| are_right() || is_status_checked.get())).await;
+        timeline.is_hold_over.set(true);
     };
     (failure.run)(stage, hold.boxed_local()).await?;
 

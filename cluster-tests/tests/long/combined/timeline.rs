@@ -33,7 +33,7 @@ pub(super) struct Limits {
     pub(super) revives_dead: bool,
     /// No node serves until the repair.
     pub(super) is_outage: bool,
-    /// Local lists lack instances until their providers have registered again.
+    /// After the hold, local lists lack instances until their providers have registered again.
     pub(super) loses_lists: bool,
     /// A good rollout may pause until a person resumes it.
     pub(super) pauses_rollouts: bool,
@@ -44,6 +44,8 @@ pub(super) struct Timeline {
     /// When all features were set up. The failure follows some seconds later.
     pub(super) announced: Cell<Option<Instant>>,
     pub(super) began: Cell<Option<Instant>>,
+    /// True once the repair has begun.
+    pub(super) is_hold_over: Cell<bool>,
     pub(super) repaired: Cell<Option<Instant>>,
 }
 
@@ -53,6 +55,7 @@ impl Timeline {
             limits,
             announced: Cell::default(),
             began: Cell::default(),
+            is_hold_over: Cell::default(),
             repaired: Cell::default(),
         }
     }
@@ -93,7 +96,7 @@ impl Timeline {
     }
 
     pub(super) fn are_lists_lost(&self) -> bool {
-        self.limits.loses_lists && self.is_within(RECOVERY)
+        self.limits.loses_lists && self.is_hold_over.get() && self.is_within(RECOVERY)
     }
 
     /// A time in seconds since the failure began.

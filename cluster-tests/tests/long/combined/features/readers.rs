@@ -83,7 +83,7 @@ pub(super) async fn dns(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
             let is_old =
                 node == stage.victim && timeline.limits.has_old_lists && timeline.is_failed_node_behind();
             judge.check_unless(
-                is_old || (timeline.are_lists_lost() && timeline.repaired.get().is_some()),
+                is_old || timeline.are_lists_lost(),
                 &format!("{} at node {node}", service.name),
                 stage
                     .ledger
