@@ -1,5 +1,7 @@
 //! Members that answer their probes, but are too far behind with their work to judge heartbeats.
 
+#![allow(clippy::unwrap_used)]
+
 use rollcall_core::{Instance, Micros, ServiceKey};
 use rollcall_distro::codec::FORMAT;
 use rollcall_node::{CorrelationId, HttpWrite, Impairment, MemberState, RowTarget};

@@ -124,10 +124,12 @@ impl<'a> Fleet<'a> {
 
     async fn run_beside(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
         let processes = (0..N_PROCESSES).map(|number| async move {
-            self.run_until_crash(number).await;
-            while self.layout.is_supervised {
-                sleep(secs(1)).await;
+            loop {
                 self.run_until_crash(number).await;
+                if !self.layout.is_supervised {
+                    break;
+                }
+                sleep(secs(1)).await;
             }
             self.contents.borrow_mut()[number] = None;
         });
