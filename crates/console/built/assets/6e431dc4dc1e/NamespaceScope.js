@@ -1,1 +1,0 @@
-import{H as e,M as t,P as n,k as r,m as i,o}from"./url-state.js";import{Sn as a}from"./libraries.js";var s=a();function c(e){let t=i();return e===`all`?void 0:t}function l({scope:i}){let a=e(n),c=o(),l=t({all:a.allNamespaces},a.thisNamespace);return s.jsx(r,{inline:!0,label:a.namespace,value:i===`all`?i:``,choices:l,onChange:e=>c({scope:e})})}export{c as n,l as t};
