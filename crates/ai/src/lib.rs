@@ -1,5 +1,11 @@
 //! MCP servers and A2A agents in the stored form of Nacos 3.1: definitions are configurations, and endpoints are
 //! instances. Has no I/O and no clock. Documents stay JSON values, because their models grow with each release of Nacos.
+//!
+//! Begin with [`layout::Location`], which names the configurations of one MCP server or agent. Its
+//! [`manifest::Manifest`] lists the versions.
+//!
+//! For a write, `mcp` or `agent` checks the specification, and [`release::NewVersion`] turns it into configurations. For a
+//! read, [`definition::Definition`] parses a stored version once, and adds the current endpoints to each response.
 
 pub mod agent;
 pub mod definition;

@@ -1,4 +1,8 @@
 //! The built files of the web console: `index.html`, and `assets/<build>/<name>`. The sources are in `console/`.
+//!
+//! `scripts/console` writes them to `built/`, and the build script embeds that folder, so compiling needs no Node.
+//! `rollcall_api` serves them: [`page`] gives the HTML with the nonce of one response, and [`asset`] a [`File`] that
+//! browsers may cache for good.
 
 use std::io::Write;
 use std::sync::OnceLock;

@@ -1,4 +1,16 @@
-//! The rules and file formats of configurations, secrets, users, backups and the audit log. Node and command line share them.
+//! The rules and file formats of configurations, secrets, users, backups and the audit log.
+//!
+//! Nothing here needs a running node, so the command line and the use cases of `rollcall_app` check input with the same
+//! code. Conditions that must hold against concurrent writes, such as compare-and-swap, are in `rollcall_consensus`.
+//!
+//! | module | contents | begin with |
+//! |---|---|---|
+//! | `configs` | what may be published, the table of configurations in memory, search and diffs | `draft`, `table` |
+//! | `secrets` | encryption, and how values are escaped into a content | [`secrets::EncryptionKeys`], [`secrets::Expansion`] |
+//! | `users` | names, passwords, permissions and tokens | `rules`, `jwt` |
+//! | `import` | readers of the files that `config import` takes, and its batches | [`import::Item`] |
+//! | `backup` | the backup file: one item a line, and a checksum | `item`, `whole_file` |
+//! | `audit_entry` | a line of the audit log | [`audit_entry::Entry`] |
 
 pub mod audit_entry;
 pub mod backup;

@@ -1,4 +1,15 @@
-//! HTTP requests that this program sends: to nodes, to an address server, to other sites, and to the receivers of webhooks.
+//! HTTP requests that nodes and commands send. Knows no running node.
+//!
+//! Each kind of receiver has its own client, because their rules for proxies, trusted CAs and allowed addresses differ.
+//!
+//! | receiver | client |
+//! |---|---|
+//! | the main port of a node | [`http_client::HttpClient`], which fails with a [`RequestError`]. Begin here |
+//! | the members of a cluster | [`ask_members::Asker`]; [`compare_members::compare`] compares their data |
+//! | an address server | [`address_server::AddressServer`] |
+//! | another site | [`site_client::SiteClient`] |
+//! | a webhook or an OIDC provider | [`webhook_client::WebhookClient`] |
+//! | the admin APIs of Nacos | [`nacos::AdminClient`] |
 
 mod address_order;
 pub mod address_server;

@@ -1,4 +1,11 @@
 //! The encodings of the Nacos protocols: JSON, lists of instances and gRPC envelopes. No I/O.
+//!
+//! Clients depend on the exact fields, numbers and nulls of Nacos, so `json` writes responses directly. Begin with
+//! [`service_info::write_view`], which writes a list of instances in the form that the client's
+//! [`generation::Generation`] reads. A [`document::Document`] is a response whose long lists are written while it is sent.
+//!
+//! `grpc` has the envelopes, and reads their JSON as leniently as Nacos does. [`api_version::Api`] has the differences
+//! between the versions of the HTTP API. `scripts/proto` generates `pb` and `peer_pb`.
 
 pub mod api_version;
 pub mod credentials;
