@@ -44,6 +44,10 @@ enum Path {
     GrpcQuery(usize),
     GrpcRegister,
     HttpList(usize),
+    /// The 250 healthy hosts of a service that also has an unhealthy one.
+    HttpHealthyList,
+    /// The 250 hosts in one of two clusters.
+    GrpcClusterQuery,
     HttpRegister,
     HttpBeat,
     /// A read of the configuration with this number of bytes.
@@ -61,6 +65,10 @@ const WITHOUT_LOGIN: &[(&str, Path)] = &[
     ("HTTP register", Path::HttpRegister),
     ("HTTP light heartbeat", Path::HttpBeat),
     ("push, 10 hosts", Path::Push),
+];
+const FILTERED: &[(&str, Path)] = &[
+    ("gRPC query, 250 hosts of one cluster", Path::GrpcClusterQuery),
+    ("HTTP list, 250 healthy hosts", Path::HttpHealthyList),
 ];
 const READS: &[(&str, Path)] = &[
     ("gRPC configuration, 1 KB", Path::GrpcRead(1_000)),
@@ -112,8 +120,7 @@ fn about(service: &str, mut fields: Value) -> Value {
     fields
 }
 
-async fn fill(provider: &mut Grpc, group: &str, service: &str, n_instances: usize) -> Result<()> {
-    let instances: Vec<_> = (0..n_instances).map(instance).collect();
+async fn fill(provider: &mut Grpc, group: &str, service: &str, instances: Vec<Value>) -> Result<()> {
     let mut batch = about(
         service,
         json!({"type": "batchRegisterInstance", "instances": instances}),
@@ -174,6 +181,18 @@ impl Clients {
                         .await?,
                     n_hosts,
                 )
+            }
+            Path::HttpHealthyList => {
+                let query = "serviceName=DEFAULT_GROUP%40%40mixed&namespaceId=public&healthyOnly=true";
+                let request = format!("GET /nacos/v1/ns/instance/list?{query}");
+                has_hosts(self.http.call(&request, "").await?, 250)
+            }
+            Path::GrpcClusterQuery => {
+                let query = about(
+                    "mixed",
+                    json!({"cluster": "DEFAULT", "healthyOnly": false, "udpPort": 0}),
+                );
+                has_hosts(self.grpc.call("ServiceQueryRequest", &query).await?, 250)
             }
             Path::HttpRegister => {
                 let form = format!("{row}&weight=1.0&ephemeral=true&metadata={NEVER_SILENT}");
@@ -274,8 +293,18 @@ async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
     };
     let mut provider = connect().await?;
     for (service, n_instances) in [("of-10", 10), ("of-250", 250), ("pushed", 9)] {
-        fill(&mut provider, group, service, n_instances).await?;
+        fill(
+            &mut provider,
+            group,
+            service,
+            (0..n_instances).map(instance).collect(),
+        )
+        .await?;
     }
+    let mut mixed: Vec<_> = (0..251).map(instance).collect();
+    mixed[100]["healthy"] = false.into();
+    mixed[100]["clusterName"] = "OTHER".into();
+    fill(&mut provider, group, "mixed", mixed).await?;
     for _ in 0..N_SUBSCRIBERS {
         let mut subscriber = connect().await?;
         let request = about("pushed", json!({"subscribe": true, "clusters": ""}));
@@ -348,6 +377,7 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
         count(WITH_LOGIN, Setup::Login)
     )?;
     counts.extend(with_login);
+    counts.extend(count(FILTERED, Setup::Plain).await?);
     counts.extend(count(READS, Setup::Plain).await?);
     counts.extend(count(WITH_ACCESS_LOG, Setup::AccessLog).await?);
     counts.extend(count(BORROWED, Setup::Fallback).await?);

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::registry::selection::{Selected, Selection};
-use crate::registry::view::{Chunk, HostEncoder, ServiceView, without_comma};
+use crate::registry::chunk::{HostEncoder, SelectedChunks, without_comma};
+use crate::registry::selection::Selection;
+use crate::registry::view::ServiceView;
 
 /// Length from which on rows become a piece of their own, in bytes.
 const PIECE: usize = 64 << 10;
@@ -15,10 +16,7 @@ const PIECE: usize = 64 << 10;
 pub struct HostTexts<E> {
     view: Arc<ServiceView>,
     encoder: E,
-    chunks: Vec<Arc<Chunk>>,
-    /// True when other readers need the same chunks.
-    is_shared: bool,
-    reach_protection: bool,
+    selected: SelectedChunks,
     /// Chunk and row of the next text.
     at: (usize, usize),
     has_begun: bool,
@@ -27,50 +25,27 @@ pub struct HostTexts<E> {
 impl<E: HostEncoder> HostTexts<E> {
     /// The texts of the instances that `selection` takes from `view`.
     pub fn new(view: &Arc<ServiceView>, selection: &Selection<'_>, encoder: E) -> Self {
-        let texts = HostTexts {
+        HostTexts {
             view: view.clone(),
             encoder,
-            chunks: view.chunks().to_vec(),
-            is_shared: true,
-            reach_protection: false,
+            selected: view.selected_chunks(selection),
             at: (0, 0),
             has_begun: false,
-        };
-        let takes_all = selection.cluster_names().is_none() && !selection.healthy_only;
-        if takes_all && view.protection().is_none() {
-            return texts;
-        }
-        let Selected {
-            instances,
-            reach_protection,
-        } = view.select(selection);
-        let n_enabled = view.instances().filter(|i| i.enabled).count();
-        if instances.len() == n_enabled && !reach_protection {
-            return texts;
-        }
-        HostTexts {
-            chunks: vec![Chunk::of(instances)],
-            is_shared: false,
-            reach_protection,
-            ..texts
         }
     }
 
-    /// See [`Selected::reach_protection`].
+    /// See [`Selected::reach_protection`](crate::registry::Selected::reach_protection).
     pub fn reach_protection(&self) -> bool {
-        self.reach_protection
+        self.selected.reach_protection
     }
 
     /// Length of all texts together, in bytes. May take some time.
     pub fn n_bytes(&self) -> usize {
-        let (view, encoder) = (&self.view, &self.encoder);
-        let lengths = self.chunks.iter().map(|chunk| {
+        let encoding = self.view.encoding(&self.encoder);
+        let lengths = self.selected.chunks.iter().map(|chunk| {
             // The text is needed soon.
-            let text = self
-                .is_shared
-                .then(|| chunk.encoded_to_keep(view, encoder))
-                .flatten();
-            text.map_or_else(|| chunk.encoded_len(view, encoder), |text| text.len())
+            let text = chunk.encoded_to_keep(encoding);
+            text.map_or_else(|| chunk.encoded_len(encoding), |text| text.len())
         });
         lengths.sum::<usize>().saturating_sub(1)
     }
@@ -78,10 +53,9 @@ impl<E: HostEncoder> HostTexts<E> {
     /// The next text, with a comma before each row. May be empty.
     fn next_text(&mut self) -> Option<Bytes> {
         let (at_chunk, at_row) = self.at;
-        let chunk = self.chunks.get(at_chunk)?;
-        if self.is_shared
-            && at_row == 0
-            && let Some(text) = chunk.encoded_to_keep(&self.view, &self.encoder)
+        let chunk = self.selected.chunks.get(at_chunk)?;
+        if at_row == 0
+            && let Some(text) = chunk.encoded_to_keep(self.view.encoding(&self.encoder))
         {
             self.at = (at_chunk + 1, 0);
             return Some(text);
@@ -116,5 +90,78 @@ impl<E: HostEncoder> Iterator for HostTexts<E> {
             }
             return Some(text);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+    use crate::model::instance::Instance;
+    use crate::model::service_key::ServiceKey;
+    use crate::registry::answer_budget::AnswerBudget;
+
+    /// Counts the encoded rows, each of 300 bytes.
+    impl HostEncoder for &Cell<usize> {
+        fn encode(&self, _: &ServiceKey, _: &Instance, out: &mut Vec<u8>) {
+            self.set(self.get() + 1);
+            out.extend([b'x'; 300]);
+        }
+    }
+
+    /// 500 instances in the clusters `a` and `b`. The first is unhealthy.
+    fn list(budget: &Arc<AnswerBudget>, protection: Option<f64>) -> Arc<ServiceView> {
+        let rows = Vec::from_iter((0..500).map(|port| {
+            let mut instance = Instance::at("10.0.0.1", port);
+            instance.cluster = if port % 2 == 0 { "a" } else { "b" }.into();
+            instance.healthy = port != 0;
+            (instance.row_key(), Some(Arc::new(instance)))
+        }));
+        let empty = ServiceView::empty(ServiceKey::new("", "", "s"), 0, budget.clone());
+        Arc::new(empty.changed(1, &rows, protection))
+    }
+
+    /// The number of rows that three readers make the node encode.
+    fn n_encoded(view: &Arc<ServiceView>, clusters: &str, healthy_only: bool) -> usize {
+        let (count, clusters) = (Cell::new(0), clusters.into());
+        for _ in 0..3 {
+            let texts = HostTexts::new(
+                view,
+                &Selection {
+                    clusters: Some(&clusters),
+                    healthy_only,
+                },
+                &count,
+            );
+            assert_eq!(texts.n_bytes(), texts.map(|text| text.len()).sum());
+        }
+        count.get()
+    }
+
+    #[test]
+    fn a_filtered_or_protected_list_is_encoded_once_for_all_readers() {
+        let budget = Arc::new(AnswerBudget::new(1 << 20));
+        let view = list(&budget, None);
+        assert_eq!(n_encoded(&view, "", false), 500);
+        assert_eq!(
+            n_encoded(&view, "", true),
+            31,
+            "only the chunk of the unhealthy one"
+        );
+        assert_eq!(n_encoded(&view, "b", false), 250);
+        assert_eq!(n_encoded(&list(&budget, Some(1.0)), "", false), 500);
+    }
+
+    #[test]
+    fn filtered_lists_stay_within_the_budget_and_give_it_back() {
+        let budget = Arc::new(AnswerBudget::new(200_000));
+        let view = list(&budget, None);
+        for other in 0..20 {
+            n_encoded(&view, &format!("a,{other}"), false);
+            assert!((75_000..=200_000).contains(&budget.used()), "{}", budget.used());
+        }
+        drop(view);
+        assert_eq!(budget.used(), 0);
     }
 }

@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
-//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `tombstones`, `masks`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
@@ -18,6 +18,7 @@
 mod abandoned_overrides;
 mod address_filter;
 mod address_search;
+mod answer_budget;
 mod apply_operation;
 mod beat_expiry;
 mod beat_rows_and_overrides;
@@ -26,6 +27,7 @@ mod catalog;
 mod census;
 mod change_counts;
 mod changed_services;
+mod chunk;
 mod cleaning;
 mod client_id;
 mod clients;
@@ -77,10 +79,12 @@ mod view;
 mod write_rules;
 
 pub use crate::model::service_key::N_BUCKETS;
+pub use answer_budget::AnswerBudget;
 pub use beat_expiry::{Judge, KEY_NOT_JUDGED};
 pub use beat_rows_and_overrides::Unwritten;
 pub use catalog::Catalog;
 pub use census::{Census, N_BUSIEST};
+pub use chunk::HostEncoder;
 pub use cleaning::{Lives, TOMBSTONE_BUDGET};
 pub use client_id::ClientId;
 pub use connection_rows::connection_rows;
@@ -114,7 +118,7 @@ pub use state::{DeregisteredHolder, Registry};
 pub use tombstone_expiry::{OPERATOR_TOMBSTONE_LIFE, TombstoneExpiry};
 pub use tombstone_index::IndexedTombstone;
 pub use turn::{Changes, ReplicationLog, Turn};
-pub use view::{AnswerBudget, EncodedHosts, HostEncoder, ServiceView};
+pub use view::{EncodedHosts, ServiceView};
 pub use write_rules::{Refusal, WriteRules};
 
 #[cfg(test)]

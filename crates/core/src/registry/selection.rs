@@ -123,17 +123,22 @@ impl Selection<'_> {
         // The filter has run already.
         let reach_protection = Selection::default().reaches_protection(instances.iter(), protection);
         if reach_protection {
-            for instance in instances.iter_mut().filter(|i| !i.healthy) {
-                *instance = Arc::new(Instance {
-                    healthy: true,
-                    ..(**instance).clone()
-                });
-            }
+            show_as_healthy(&mut instances);
         }
         Selected {
             instances,
             reach_protection,
         }
+    }
+}
+
+/// Replaces each unhealthy instance by a healthy copy.
+pub(super) fn show_as_healthy(instances: &mut [Arc<Instance>]) {
+    for instance in instances.iter_mut().filter(|i| !i.healthy) {
+        *instance = Arc::new(Instance {
+            healthy: true,
+            ..(**instance).clone()
+        });
     }
 }
 

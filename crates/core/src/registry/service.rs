@@ -412,7 +412,7 @@ impl Rows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry::view::AnswerBudget;
+    use crate::registry::answer_budget::AnswerBudget;
 
     #[test]
     #[expect(deprecated)]

@@ -18,6 +18,7 @@ use crate::metrics::{Count, Metrics};
 use crate::model::instance::Instance;
 use crate::model::service_key::N_BUCKETS;
 use crate::model::service_key::ServiceKey;
+use crate::registry::answer_budget::AnswerBudget;
 use crate::registry::beat_schedule::BeatWatch;
 use crate::registry::catalog::Catalog;
 use crate::registry::change_counts::ChangeCounts;
@@ -36,7 +37,7 @@ use crate::registry::row_counts::UnusableRows;
 use crate::registry::service::Service;
 use crate::registry::supersessions::Supersessions;
 use crate::registry::tombstone_index::TombstoneIndex;
-use crate::registry::view::{AnswerBudget, ServiceView};
+use crate::registry::view::ServiceView;
 use crate::sync::{Mutex, RwLock};
 
 pub(super) type Shard = RwLock<HashMap<ServiceKey, Arc<Service>, FixedState>>;

@@ -4,78 +4,22 @@
 //! pointers to chunks. The new view shares all other chunks, with their encoded text, with the former view.
 
 use std::cmp::Ordering;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use smol_str::SmolStr;
 
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
+use crate::registry::answer_budget::{AnswerBudget, Kept, Measured};
+use crate::registry::chunk::{
+    Chunk, Encoding, HostEncoder, MAX_CHUNK, SelectedChunks, join, text_size, without_comma,
+};
 use crate::registry::selection::{Selected, Selection};
 use crate::sync::Mutex;
 
-/// Largest number of rows in a chunk.
-const MAX_CHUNK: usize = 64;
 /// Largest number of filtered answers that one view keeps.
 const MAX_FILTERED: usize = 8;
-
-/// Limit for the bytes of encoded answers, over all services of a registry.
-#[derive(Debug)]
-pub struct AnswerBudget {
-    used: AtomicUsize,
-    limit: usize,
-}
-
-impl AnswerBudget {
-    /// A budget of `limit` bytes.
-    pub fn new(limit: usize) -> Self {
-        AnswerBudget {
-            used: AtomicUsize::new(0),
-            limit,
-        }
-    }
-
-    /// The number of bytes in use.
-    pub fn used(&self) -> usize {
-        self.used.load(Relaxed)
-    }
-
-    fn is_full(&self) -> bool {
-        self.used() >= self.limit
-    }
-
-    fn take(self: &Arc<Self>, bytes: Bytes) -> Option<Kept> {
-        let len = bytes.len();
-        if self.used.fetch_add(len, Relaxed) + len > self.limit {
-            self.used.fetch_sub(len, Relaxed);
-            return None;
-        }
-        Some(Kept {
-            bytes,
-            budget: self.clone(),
-        })
-    }
-}
-
-/// Encoded bytes. They count against the budget until they are dropped.
-#[derive(Debug)]
-struct Kept {
-    bytes: Bytes,
-    budget: Arc<AnswerBudget>,
-}
-
-impl Drop for Kept {
-    fn drop(&mut self) {
-        self.budget.used.fetch_sub(self.bytes.len(), Relaxed);
-    }
-}
-
-/// Writes instances in one output format. The server implements this, because only the server knows the field names.
-pub trait HostEncoder {
-    /// Writes one instance.
-    fn encode(&self, service: &ServiceKey, instance: &Instance, out: &mut Vec<u8>);
-}
 
 /// Encoded instances for an answer.
 #[derive(Clone, Debug)]
@@ -86,67 +30,19 @@ pub struct EncodedHosts {
     pub reach_protection: bool,
 }
 
-/// Some neighbouring rows of a list.
-#[derive(Debug, Default)]
-pub(super) struct Chunk {
-    /// The rows, sorted.
-    pub(super) rows: Vec<Arc<Instance>>,
-    /// Text of all enabled rows, each after a comma.
-    encoded: OnceLock<Kept>,
-    /// Length of that text, in bytes.
-    encoded_len: OnceLock<usize>,
+/// What a view keeps of a selection.
+#[derive(Debug)]
+enum Answer {
+    Text(EncodedHosts),
+    Chunks(SelectedChunks),
 }
 
-impl Clone for Chunk {
-    fn clone(&self) -> Self {
-        let mut rows = Vec::with_capacity(self.rows.len() + 1);
-        rows.extend(self.rows.iter().cloned());
-        Chunk {
-            rows,
-            ..Chunk::default()
+impl Measured for Answer {
+    fn n_bytes(&self) -> usize {
+        match self {
+            Answer::Text(encoded) => encoded.hosts.len(),
+            Answer::Chunks(selected) => selected.n_bytes,
         }
-    }
-}
-
-impl Chunk {
-    pub(super) fn of(rows: Vec<Arc<Instance>>) -> Arc<Self> {
-        Arc::new(Chunk {
-            rows,
-            ..Chunk::default()
-        })
-    }
-
-    /// Length of the text of all enabled rows with their commas, in bytes.
-    pub(super) fn encoded_len(&self, view: &ServiceView, encoder: &dyn HostEncoder) -> usize {
-        *self.encoded_len.get_or_init(|| {
-            if let Some(kept) = self.encoded.get() {
-                return kept.bytes.len();
-            }
-            let (mut row, mut n_bytes) = (Vec::new(), 0);
-            for instance in self.rows.iter().filter(|i| i.enabled) {
-                row.clear();
-                encoder.encode(&view.service, instance, &mut row);
-                n_bytes += 1 + row.len();
-            }
-            n_bytes
-        })
-    }
-
-    /// Text of all enabled rows, each after a comma, if there is room to keep the text for further readers.
-    pub(super) fn encoded_to_keep(&self, view: &ServiceView, encoder: &dyn HostEncoder) -> Option<Bytes> {
-        let is_possible = self.encoded.get().is_some() || !view.budget.is_full();
-        is_possible.then(|| self.encoded(view, encoder))
-    }
-
-    fn encoded(&self, view: &ServiceView, encoder: &dyn HostEncoder) -> Bytes {
-        if let Some(kept) = self.encoded.get() {
-            return kept.bytes.clone();
-        }
-        let bytes = join(&view.service, self.rows.iter().filter(|i| i.enabled), encoder);
-        if let Some(kept) = view.budget.take(bytes.clone()) {
-            let _ = self.encoded.set(kept);
-        }
-        bytes
     }
 }
 
@@ -154,8 +50,7 @@ impl Chunk {
 struct Filtered {
     clusters: Option<Arc<[SmolStr]>>,
     healthy_only: bool,
-    reach_protection: bool,
-    hosts: Kept,
+    answer: Kept<Answer>,
 }
 
 /// One version of the list of a service.
@@ -233,9 +128,12 @@ impl ServiceView {
         self.text_size
     }
 
-    /// The rows in chunks.
-    pub(super) fn chunks(&self) -> &[Arc<Chunk>] {
-        &self.chunks
+    pub(super) fn encoding<'a>(&'a self, encoder: &'a dyn HostEncoder) -> Encoding<'a> {
+        Encoding {
+            service: &self.service,
+            budget: &self.budget,
+            encoder,
+        }
     }
 
     /// All rows, sorted by (ip, port, cluster).
@@ -284,9 +182,7 @@ impl ServiceView {
     /// The encoded instances that `selection` takes. Readers of the same version share the text, so all callers must
     /// use encoders that write the same text.
     pub fn encoded(&self, selection: &Selection<'_>, encoder: &dyn HostEncoder) -> EncodedHosts {
-        let is_whole =
-            selection.cluster_names().is_none() && (!selection.healthy_only || self.unhealthy == 0);
-        if is_whole && self.protection.is_none() {
+        if self.is_whole_for(selection) {
             return EncodedHosts {
                 hosts: self.encoded_whole(encoder),
                 reach_protection: false,
@@ -297,54 +193,93 @@ impl ServiceView {
 
     fn encoded_whole(&self, encoder: &dyn HostEncoder) -> Bytes {
         if let [only] = self.chunks.as_slice() {
-            return without_comma(only.encoded(self, encoder));
+            return without_comma(only.encoded(self.encoding(encoder)));
         }
         if let Some(kept) = self.all.get() {
-            return kept.bytes.clone();
+            return kept.value.clone();
         }
         let parts: Vec<_> = self
             .chunks
             .iter()
-            .map(|chunk| chunk.encoded(self, encoder))
+            .map(|chunk| chunk.encoded(self.encoding(encoder)))
             .collect();
         let bytes = without_comma(parts.concat().into());
-        if let Some(kept) = self.budget.take(bytes.clone()) {
+        if let Some(kept) = self.budget.keep(bytes.clone()) {
             let _ = self.all.set(kept);
         }
         bytes
     }
 
     fn encoded_filtered(&self, selection: &Selection<'_>, encoder: &dyn HostEncoder) -> EncodedHosts {
+        let kept = self.kept(selection, |answer| match answer {
+            Answer::Text(encoded) => Some(encoded.clone()),
+            Answer::Chunks(_) => None,
+        });
+        kept.unwrap_or_else(|| {
+            let Selected {
+                instances,
+                reach_protection,
+            } = self.select(selection);
+            let hosts = without_comma(join(&self.service, instances.iter(), encoder));
+            let encoded = EncodedHosts {
+                hosts,
+                reach_protection,
+            };
+            self.keep(selection, Answer::Text(encoded.clone()));
+            encoded
+        })
+    }
+
+    /// The rows that `selection` takes, in chunks whose texts its readers share.
+    pub(super) fn selected_chunks(&self, selection: &Selection<'_>) -> SelectedChunks {
+        if self.is_whole_for(selection) {
+            return SelectedChunks {
+                chunks: self.chunks.as_slice().into(),
+                reach_protection: false,
+                n_bytes: 0,
+            };
+        }
+        let kept = self.kept(selection, |answer| match answer {
+            Answer::Chunks(selected) => Some(selected.clone()),
+            Answer::Text(_) => None,
+        });
+        kept.unwrap_or_else(|| {
+            let selected = SelectedChunks::of(&self.chunks, selection, self.protection);
+            self.keep(selection, Answer::Chunks(selected.clone()));
+            selected
+        })
+    }
+
+    fn is_whole_for(&self, selection: &Selection<'_>) -> bool {
+        selection.cluster_names().is_none()
+            && (!selection.healthy_only || self.unhealthy == 0)
+            && self.protection.is_none()
+    }
+
+    fn kept<T>(&self, selection: &Selection<'_>, in_form: impl Fn(&Answer) -> Option<T>) -> Option<T> {
         let clusters = selection.cluster_names();
         let is_same =
             |f: &&Filtered| f.healthy_only == selection.healthy_only && f.clusters.as_ref() == clusters;
-        if let Some(found) = self.filtered.lock().iter().find(is_same) {
-            return EncodedHosts {
-                hosts: found.hosts.bytes.clone(),
-                reach_protection: found.reach_protection,
-            };
+        let filtered = self.filtered.lock();
+        filtered
+            .iter()
+            .filter(is_same)
+            .find_map(|f| in_form(&f.answer.value))
+    }
+
+    fn keep(&self, selection: &Selection<'_>, answer: Answer) {
+        let Some(answer) = self.budget.keep(answer) else {
+            return;
+        };
+        let mut filtered = self.filtered.lock();
+        if filtered.len() == MAX_FILTERED {
+            filtered.remove(0);
         }
-        let Selected {
-            instances,
-            reach_protection,
-        } = self.select(selection);
-        let bytes = without_comma(join(&self.service, instances.iter(), encoder));
-        if let Some(hosts) = self.budget.take(bytes.clone()) {
-            let mut filtered = self.filtered.lock();
-            if filtered.len() == MAX_FILTERED {
-                filtered.remove(0);
-            }
-            filtered.push(Filtered {
-                clusters: clusters.cloned(),
-                healthy_only: selection.healthy_only,
-                reach_protection,
-                hosts,
-            });
-        }
-        EncodedHosts {
-            hosts: bytes,
-            reach_protection,
-        }
+        filtered.push(Filtered {
+            clusters: selection.cluster_names().cloned(),
+            healthy_only: selection.healthy_only,
+            answer,
+        });
     }
 
     /// Makes a new version of this list. Each change sets a row (`Some`) or removes a row (`None`).
@@ -388,7 +323,7 @@ impl ServiceView {
             return;
         };
         let chunk = Arc::make_mut(shared);
-        (chunk.encoded, chunk.encoded_len) = (OnceLock::new(), OnceLock::new());
+        chunk.forget_text();
         let found = chunk
             .rows
             .binary_search_by(|i| compare(i, &key.ip, key.port, &key.cluster));
@@ -436,38 +371,8 @@ impl ServiceView {
     }
 }
 
-/// Approximate length of the text of an instance, in bytes.
-fn text_size(instance: &Instance) -> usize {
-    const FIELDS: usize = 350;
-    let pairs = instance
-        .metadata
-        .iter()
-        .map(|(key, value)| key.len() + value.len());
-    FIELDS + pairs.sum::<usize>()
-}
-
 fn compare(instance: &Instance, ip: &str, port: u16, cluster: &str) -> Ordering {
     (instance.ip.as_str(), instance.port, instance.cluster.as_str()).cmp(&(ip, port, cluster))
-}
-
-/// The text of the first rows of a list.
-pub(super) fn without_comma(mut text: Bytes) -> Bytes {
-    text.advance(text.len().min(1));
-    text
-}
-
-/// The text of some rows, each after a comma. So the texts of a long list need nothing between them.
-fn join<'a>(
-    service: &ServiceKey,
-    instances: impl Iterator<Item = &'a Arc<Instance>>,
-    encoder: &dyn HostEncoder,
-) -> Bytes {
-    let mut out = Vec::new();
-    for instance in instances {
-        out.push(b',');
-        encoder.encode(service, instance, &mut out);
-    }
-    out.into_boxed_slice().into()
 }
 
 #[cfg(test)]
@@ -483,7 +388,7 @@ mod tests {
 
     impl HostEncoder for Plain {
         fn encode(&self, _: &ServiceKey, i: &Instance, out: &mut Vec<u8>) {
-            out.extend_from_slice(format!("{}:{}/{}", i.ip, i.port, i.weight).as_bytes());
+            out.extend_from_slice(format!("{}:{}/{}/{}", i.ip, i.port, i.weight, i.healthy).as_bytes());
         }
     }
 
@@ -516,6 +421,7 @@ mod tests {
             healthy_only,
         };
         let texts = HostTexts::new(view, &selection, Plain);
+        assert_eq!(texts.reach_protection(), view.select(&selection).reach_protection);
         let n_bytes = texts.n_bytes();
         let text = String::from_utf8(texts.flatten().collect()).unwrap();
         assert_eq!(text.len(), n_bytes);
@@ -530,7 +436,7 @@ mod tests {
         let parts: Vec<_> = selected
             .instances
             .iter()
-            .map(|i| format!("{}:{}/{}", i.ip, i.port, i.weight))
+            .map(|i| format!("{}:{}/{}/{}", i.ip, i.port, i.weight, i.healthy))
             .collect();
         parts.join(",")
     }
@@ -540,9 +446,11 @@ mod tests {
         /// answer equals the one made without caches.
         #[test]
         fn equals_a_sorted_map(
-            changes in proptest::collection::vec((0u16..300, 0u8..6, proptest::bool::ANY), 1..600)
+            changes in proptest::collection::vec((0u16..300, 0u8..6, proptest::bool::ANY), 1..600),
+            protection in proptest::option::of(0.5..1.0),
+            budget in proptest::sample::select(&[0, 30_000, 1 << 20][..]),
         ) {
-            let mut view = fresh(1 << 20);
+            let mut view = fresh(budget);
             let mut model = BTreeMap::new();
             for (n, (port, kind, remove)) in changes.into_iter().enumerate() {
                 let mut instance = Instance::at("10.0.0.1", port);
@@ -558,7 +466,7 @@ mod tests {
                     Some(row) => model.insert(key.clone(), row.clone()),
                     None => model.remove(&key),
                 };
-                view = view.changed(n as u64 + 1, &[(key, row)], None);
+                view = view.changed(n as u64 + 1, &[(key, row)], protection);
                 if n % 7 == 0 {
                     text(&view, "", false);
                 }

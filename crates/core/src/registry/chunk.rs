@@ -1,0 +1,177 @@
+//! Neighbouring rows of a list with their encoded text. Versions and selections of the list share them.
+
+use std::sync::{Arc, OnceLock};
+
+use bytes::{Buf, Bytes};
+
+use crate::model::instance::Instance;
+use crate::model::service_key::ServiceKey;
+use crate::registry::answer_budget::{AnswerBudget, Kept};
+use crate::registry::selection::{Selection, show_as_healthy};
+
+/// Largest number of rows in a chunk.
+pub(super) const MAX_CHUNK: usize = 64;
+
+/// Writes instances in one output format. The server implements this, because only the server knows the field names.
+pub trait HostEncoder {
+    /// Writes one instance.
+    fn encode(&self, service: &ServiceKey, instance: &Instance, out: &mut Vec<u8>);
+}
+
+/// What a chunk needs to write and keep its text.
+#[derive(Clone, Copy)]
+pub(super) struct Encoding<'a> {
+    pub(super) service: &'a ServiceKey,
+    pub(super) budget: &'a Arc<AnswerBudget>,
+    pub(super) encoder: &'a dyn HostEncoder,
+}
+
+/// Some neighbouring rows of a list.
+#[derive(Debug, Default)]
+pub(super) struct Chunk {
+    /// The rows, sorted.
+    pub(super) rows: Vec<Arc<Instance>>,
+    /// Text of all enabled rows, each after a comma.
+    encoded: OnceLock<Kept>,
+    /// Length of that text, in bytes.
+    encoded_len: OnceLock<usize>,
+}
+
+impl Clone for Chunk {
+    fn clone(&self) -> Self {
+        let mut rows = Vec::with_capacity(self.rows.len() + 1);
+        rows.extend(self.rows.iter().cloned());
+        Chunk {
+            rows,
+            ..Chunk::default()
+        }
+    }
+}
+
+impl Chunk {
+    pub(super) fn of(rows: Vec<Arc<Instance>>) -> Arc<Self> {
+        Arc::new(Chunk {
+            rows,
+            ..Chunk::default()
+        })
+    }
+
+    /// Length of the text of all enabled rows with their commas, in bytes.
+    pub(super) fn encoded_len(&self, encoding: Encoding<'_>) -> usize {
+        *self.encoded_len.get_or_init(|| {
+            if let Some(kept) = self.encoded.get() {
+                return kept.value.len();
+            }
+            let (mut row, mut n_bytes) = (Vec::new(), 0);
+            for instance in self.rows.iter().filter(|i| i.enabled) {
+                row.clear();
+                encoding.encoder.encode(encoding.service, instance, &mut row);
+                n_bytes += 1 + row.len();
+            }
+            n_bytes
+        })
+    }
+
+    /// Text of all enabled rows, each after a comma, if there is room to keep the text for further readers.
+    pub(super) fn encoded_to_keep(&self, encoding: Encoding<'_>) -> Option<Bytes> {
+        let size = || self.rows.iter().map(|i| text_size(i)).sum();
+        let is_possible = self.encoded.get().is_some() || encoding.budget.has_room_for(size());
+        is_possible.then(|| self.encoded(encoding))
+    }
+
+    /// Must follow a change of the rows.
+    pub(super) fn forget_text(&mut self) {
+        (self.encoded, self.encoded_len) = (OnceLock::new(), OnceLock::new());
+    }
+
+    pub(super) fn encoded(&self, encoding: Encoding<'_>) -> Bytes {
+        if let Some(kept) = self.encoded.get() {
+            return kept.value.clone();
+        }
+        let bytes = join(
+            encoding.service,
+            self.rows.iter().filter(|i| i.enabled),
+            encoding.encoder,
+        );
+        if let Some(kept) = encoding.budget.keep(bytes.clone()) {
+            let _ = self.encoded.set(kept);
+        }
+        bytes
+    }
+}
+
+/// The rows of a long list that one selection takes.
+#[derive(Clone, Debug)]
+pub(super) struct SelectedChunks {
+    pub(super) chunks: Arc<[Arc<Chunk>]>,
+    pub(super) reach_protection: bool,
+    /// Memory that the view would not need without them. Each chunk counts its text by itself.
+    pub(super) n_bytes: usize,
+}
+
+impl SelectedChunks {
+    /// Shares each chunk that the selection leaves as it is, so that one unhealthy instance costs the text of one chunk.
+    pub(super) fn of(all: &[Arc<Chunk>], selection: &Selection<'_>, protection: Option<f64>) -> Self {
+        let reach_protection =
+            selection.reaches_protection(all.iter().flat_map(|chunk| &chunk.rows), protection);
+        let is_intact = |chunk: &Chunk| {
+            let mut written = chunk.rows.iter().filter(|i| i.enabled);
+            written.all(|i| selection.takes(i) && (i.healthy || !reach_protection))
+        };
+        let (mut chunks, mut n_bytes) = (Vec::new(), 0);
+        for run in all.chunk_by(|a, b| !is_intact(a) && !is_intact(b)) {
+            if let [only] = run
+                && is_intact(only)
+            {
+                chunks.push(only.clone());
+                continue;
+            }
+            let mut rows = selection
+                .select(run.iter().flat_map(|chunk| &chunk.rows), None)
+                .instances;
+            if reach_protection {
+                n_bytes += rows.iter().filter(|i| !i.healthy).count() * size_of::<Instance>();
+                show_as_healthy(&mut rows);
+            }
+            n_bytes += size_of_val(rows.as_slice());
+            chunks.extend(rows.chunks(MAX_CHUNK).map(|rows| Chunk::of(rows.to_vec())));
+        }
+        SelectedChunks {
+            n_bytes: n_bytes + chunks.len() * size_of::<Chunk>(),
+            chunks: chunks.into(),
+            reach_protection,
+        }
+    }
+}
+
+/// Approximate length of the text of an instance, in bytes.
+pub(super) fn text_size(instance: &Instance) -> usize {
+    const FIELDS: usize = 350;
+    /// The quotes, the colon and the comma of a pair.
+    const MARKS: usize = 6;
+    let pairs = instance
+        .metadata
+        .iter()
+        .map(|(key, value)| key.len() + value.len() + MARKS);
+    FIELDS + pairs.sum::<usize>()
+}
+
+/// The text of the first rows of a list.
+pub(super) fn without_comma(mut text: Bytes) -> Bytes {
+    text.advance(text.len().min(1));
+    text
+}
+
+/// The text of some rows, each after a comma. So the texts of a long list need nothing between them.
+pub(super) fn join<'a>(
+    service: &ServiceKey,
+    instances: impl Iterator<Item = &'a Arc<Instance>>,
+    encoder: &dyn HostEncoder,
+) -> Bytes {
+    let mut out = Vec::new();
+    for instance in instances {
+        out.push(b',');
+        encoder.encode(service, instance, &mut out);
+    }
+    out.into_boxed_slice().into()
+}
