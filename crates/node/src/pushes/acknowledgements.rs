@@ -5,7 +5,6 @@ use rollcall_core::{ClusterFilter, ServiceKey};
 use crate::clients::connection::Awaited;
 use crate::pushes::Pushes;
 use crate::pushes::latencies::PushWay;
-use crate::pushes::merging::Subscriber;
 use crate::request::ConnectionId;
 use crate::turn::Turn;
 
@@ -42,14 +41,13 @@ impl Pushes {
         let slot = topic.next_slot(now);
         // A later change has scheduled its own fan-out. Reading the list here could build a borrowed one for each subscriber.
         let current = topic.version;
-        let is_it = |s: &&mut Subscriber| {
-            let is_awaited = s.outstanding.is_some_and(|o| o.request_id == request_id);
-            is_awaited && s.connection == id && s.clusters == *clusters
-        };
-        let Some(subscriber) = topic.subscribers.iter_mut().find(is_it) else {
+        let Some(subscriber) = topic.subscribers.get_mut(id, clusters) else {
             return;
         };
-        let Some(push) = subscriber.outstanding.take() else {
+        let Some(push) = subscriber
+            .outstanding
+            .take_if(|push| push.request_id == request_id)
+        else {
             return;
         };
         let next = match outcome {

@@ -6,8 +6,9 @@ use rollcall_core::{Micros, Millis, ServiceKey, ServiceView};
 
 use crate::action::{Action, Push};
 use crate::clients::connection::Awaited;
-use crate::pushes::merging::{Cut, Outstanding, Topic};
+use crate::pushes::merging::{Cut, Sent, Topic};
 use crate::pushes::subscriber_progress::Due;
+use crate::pushes::subscribers::Outstanding;
 use crate::pushes::{Pushes, is_empty};
 use crate::turn::Turn;
 
@@ -17,8 +18,6 @@ const PUSHES_AT_A_TIME: usize = 512;
 pub(super) const PERMISSION_CHECK_INTERVAL: Millis = Millis(1_000);
 /// Time after which the node checks again whether it may send a list that it has refused.
 const REFUSED_LIST_INTERVAL: Millis = Millis(500);
-/// Approximate size of one instance in a list, in bytes.
-const BYTES_PER_HOST: u64 = 350;
 
 /// The list to send to each subscriber.
 pub(super) struct CurrentList<'a> {
@@ -67,31 +66,40 @@ impl Pushes {
             service,
             view: answer.view,
             last_ref_time: answer.last_ref_time,
-            changed: topic.changed.take(),
+            changed: topic.changed,
             cache: answer.cache,
         };
         let is_continued = topic.cut.is_some();
-        let mut cut = topic.cut.take().unwrap_or_default();
+        let mut cut = topic.cut.take().unwrap_or_else(|| Cut {
+            is_early: now < topic.next_slot(now),
+            ..Cut::default()
+        });
         let mut round = Round { room, retry_at: None };
         let is_whole = self.send_to_connections(topic, &mut cut, &list, &mut round, turn)
             && self.send_over_udp(topic, &mut cut, &list, &mut round, turn);
         cut.n_sent += (room - round.room) as u64;
-        if cut.n_sent > 0 {
-            let bytes = cut.n_sent * (list.view.len() as u64 + 1) * BYTES_PER_HOST;
-            self.topics.note_pushed(topic, bytes, now);
+        if cut.is_early {
+            round.retry(now); // For the others.
+        } else if cut.n_sent > 0 {
+            let sent = Sent {
+                n_lists: cut.n_sent,
+                list_bytes: list.view.text_size() as u64,
+                has_change: list.changed.is_some(),
+            };
+            self.topics.note_pushed(topic, &sent, now);
         }
-        if !is_whole {
-            topic.changed = list.changed.or(topic.changed);
-            topic.cut = Some(cut);
-            round.retry_at = Some(now);
+        if is_whole && !cut.is_early {
+            topic.changed = None;
+        }
+        let next = if !is_whole || is_continued {
+            // After several ticks the list may have changed, and subscribers may have come at positions that were passed.
+            Some(now)
         } else {
-            if is_continued {
-                round.retry(now); // The list may have changed after the first subscribers got it.
-            }
-            // The holds of a starting fleet end one by one, and each fan-out serves all subscribers. So keep the merge window.
-            round.retry_at = round.retry_at.map(|at| topic.next_slot(at));
-        }
-        if let Some(at) = round.retry_at {
+            // The holds of a starting fleet end one by one, and each fan-out visits all subscribers. So keep the merge window.
+            round.retry_at.map(|at| topic.next_slot(at))
+        };
+        topic.cut = (!is_whole).then_some(cut);
+        if let Some(at) = next {
             self.topics.schedule(service, topic, at);
         }
         round.room
@@ -108,11 +116,14 @@ impl Pushes {
         turn: &mut Turn<'_>,
     ) -> bool {
         let (now, version) = (turn.now.mono, list.view.version());
-        for subscriber in topic.subscribers.iter_mut().skip(cut.at) {
+        for (position, subscriber) in topic.subscribers.starting_at(cut.at) {
             if round.room == 0 {
                 return false;
             }
-            cut.at += 1;
+            cut.at = position.next();
+            if !cut.serves(&subscriber.progress) {
+                continue;
+            }
             let due = subscriber.progress.look(version, list.changed, now);
             if subscriber.outstanding.is_some() || due == Due::No {
                 continue;

@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::fast::FixedState;
 use rollcall_core::sync::{ArcMutexGuard, DashMap, Mutex};
-use rollcall_core::{ClusterFilter, Micros, Millis, ServiceKey};
+use rollcall_core::{Micros, Millis, ServiceKey};
 use smol_str::SmolStr;
 
 use crate::config::NodeConfig;
 use crate::pushes::subscriber_progress::Progress;
+use crate::pushes::subscribers::{Position, Subscribers};
 use crate::pushes::udp_subscribers::UdpSubscriber;
 use crate::request::{ConnectionId, UdpTarget};
 
@@ -24,52 +25,52 @@ const FREE_CHANGES: u64 = 20;
 const RATE_WINDOW: Millis = Millis(1_000);
 /// Number of bytes that one core serialises and sends in a millisecond. The merge window grows with the size of the
 /// pushed lists.
-const BYTES_PER_MS: u64 = 200_000;
-
-/// A subscription of a connection to a service.
-#[derive(Debug)]
-pub(super) struct Subscriber {
-    pub(super) connection: ConnectionId,
-    pub(super) clusters: Option<ClusterFilter>,
-    pub(super) progress: Progress,
-    /// The push that the client has not acknowledged yet.
-    pub(super) outstanding: Option<Outstanding>,
-}
-
-/// A push that is not acknowledged.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Outstanding {
-    pub(super) request_id: u64,
-    /// Time of the oldest change in this push.
-    pub(super) changed: Option<Micros>,
-    /// True when the list has no instance.
-    pub(super) is_empty: bool,
-}
+const SENT_BYTES_PER_MS: u64 = 200_000;
+/// Number of bytes of changed lists that one subscriber gets in a millisecond. Clients parse, log and save each list whole.
+const READ_BYTES_PER_MS: u64 = 1_000;
 
 /// Position of a fan-out that continues in a later tick.
 #[derive(Debug, Default)]
 pub(super) struct Cut {
     /// Position of the next subscriber with a connection.
-    pub(super) at: usize,
+    pub(super) at: Position,
     /// Address of the next subscriber over UDP; `None` for the first one.
     pub(super) udp_at: Option<UdpTarget>,
     /// Number of pushes so far.
     pub(super) n_sent: u64,
+    /// True when the fan-out has begun within the merge window.
+    pub(super) is_early: bool,
+}
+
+impl Cut {
+    /// An early fan-out serves only first pushes, so that new subscriptions do not end the window for the others.
+    pub(super) fn serves(&self, progress: &Progress) -> bool {
+        !self.is_early || progress.is_first_due()
+    }
+}
+
+/// What a fan-out has sent.
+pub(super) struct Sent {
+    pub(super) n_lists: u64,
+    /// Approximate length of one list.
+    pub(super) list_bytes: u64,
+    /// False when it has served only new or late subscribers. Then the service is still quiet.
+    pub(super) has_change: bool,
 }
 
 /// One service with its subscribers.
 #[derive(Debug, Default)]
 pub(super) struct Topic {
-    pub(super) subscribers: Vec<Subscriber>,
+    pub(super) subscribers: Subscribers,
     pub(super) udp: BTreeMap<UdpTarget, UdpSubscriber>,
     /// Version of the list at the last fan-out.
     pub(super) version: u64,
-    last_pushed: Option<Millis>,
     /// Time of the first change after the last fan-out.
     pub(super) changed: Option<Micros>,
     /// Position of an unfinished fan-out.
     pub(super) cut: Option<Cut>,
-    window: Millis,
+    /// End of the merge window.
+    window_end: Millis,
     recent: RecentChanges,
     /// The entry of this service in the queue, if it has one.
     due: Option<(Millis, u64)>,
@@ -115,7 +116,7 @@ impl RecentChanges {
 impl Topic {
     /// Earliest time, not before `at`, at which this service may be pushed.
     pub(super) fn next_slot(&self, at: Millis) -> Millis {
-        self.last_pushed.map_or(at, |last| at.max(last + self.window))
+        at.max(self.window_end)
     }
 }
 
@@ -208,8 +209,13 @@ impl Topics {
         let topic = self.get(service)?;
         let mut topic = topic.lock();
         topic.recent.add(n_changes as u64, now.mono);
-        topic.changed.get_or_insert(now.fine);
-        let at = topic.next_slot(now.mono + self.delay.unwrap_or_default());
+        if topic.changed.is_none() {
+            topic.changed = Some(now.fine);
+            if let Some(delay) = self.delay {
+                topic.window_end = topic.next_slot(now.mono + delay);
+            }
+        }
+        let at = topic.next_slot(now.mono);
         self.schedule(service, &mut topic, at);
         Some(at)
     }
@@ -255,17 +261,18 @@ impl Topics {
     }
 
     /// Notes the bytes of a fan-out, and sets the merge window for the next changes. The window has a fixed length if
-    /// one is configured. Else it grows with the number of bytes and of recent changes.
-    pub(super) fn note_pushed(&self, topic: &mut Topic, bytes: u64, now: Millis) {
+    /// one is configured. Else it grows with the bytes of all lists, the bytes of one, and the number of recent changes.
+    pub(super) fn note_pushed(&self, topic: &mut Topic, sent: &Sent, now: Millis) {
+        let changed_bytes = if sent.has_change { sent.list_bytes } else { 0 };
         let n_recent = topic.recent.count(now);
         let adaptive = || {
-            Millis(bytes / BYTES_PER_MS)
+            Millis(sent.n_lists * sent.list_bytes / SENT_BYTES_PER_MS)
+                .max(Millis(changed_bytes / READ_BYTES_PER_MS))
                 .max(Millis(n_recent.saturating_sub(FREE_CHANGES)))
                 .max(WINDOW_MIN)
                 .min(self.window_max)
         };
-        topic.window = self.delay.unwrap_or_else(adaptive);
-        topic.last_pushed = Some(now);
+        topic.window_end = now + self.delay.unwrap_or_else(adaptive);
     }
 
     /// Calls `visit` with each subscribed service, in no order.

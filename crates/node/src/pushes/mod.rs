@@ -4,7 +4,7 @@
 //! with the number of changes in the last second, the size of the list and the number of subscribers. Each
 //! subscription has at most one unacknowledged push. After the acknowledgement, all changes made meanwhile are sent as
 //! one list. So only the newest list waits, and a subscriber that does not answer does not delay the others.
-//! A new subscription gets changes only when it has settled (`subscriber_progress.rs`).
+//! A new subscription gets its first push also within the window, and changes only when it has settled (`subscriber_progress.rs`).
 
 pub(crate) mod acknowledgements;
 mod borrowers;
@@ -15,6 +15,7 @@ mod merging;
 mod metrics;
 mod subscribe;
 mod subscriber_progress;
+mod subscribers;
 mod udp;
 mod udp_subscribers;
 
@@ -124,7 +125,7 @@ impl Pushes {
     /// True while the connection subscribes to the service.
     pub(crate) fn has(&self, id: ConnectionId, service: &ServiceKey) -> bool {
         let topic = self.topics.get(service);
-        topic.is_some_and(|topic| topic.lock().subscribers.iter().any(|s| s.connection == id))
+        topic.is_some_and(|topic| topic.lock().subscribers.has(id))
     }
 }
 

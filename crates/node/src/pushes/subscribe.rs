@@ -6,8 +6,8 @@ use crate::clients::connection::Connection;
 use crate::error::NodeError;
 use crate::lists::ServiceAnswer;
 use crate::pushes::Pushes;
-use crate::pushes::merging::Subscriber;
 use crate::pushes::subscriber_progress::Progress;
+use crate::pushes::subscribers::Subscriber;
 use crate::request::ConnectionId;
 use crate::turn::Turn;
 
@@ -50,15 +50,14 @@ impl Pushes {
                 progress.responded(answer.view.version(), now);
             }
         };
-        let mut own = topic.subscribers.iter_mut().filter(|s| s.connection == id);
-        if let Some(repeating) = own.find(|s| s.clusters == clusters) {
+        if let Some(repeating) = topic.subscribers.get_mut(id, &clusters) {
             respond(&mut repeating.progress);
             return answer;
         }
         connection.add_subscription(service, &self.context.limits)?;
         let mut progress = Progress::new();
         respond(&mut progress);
-        topic.subscribers.push(Subscriber {
+        topic.subscribers.add(Subscriber {
             connection: id,
             clusters,
             progress,
@@ -82,9 +81,7 @@ impl Pushes {
         turn: &mut Turn<'_>,
     ) -> Result<ServiceAnswer, NodeError> {
         let connection = self.connections.naming(id, turn.now)?;
-        self.remove(service, Some(&connection), |s| {
-            s.connection == id && s.clusters == clusters
-        });
+        self.remove(id, service, Some(&connection), |s| s.clusters == clusters);
         Ok(self.lists.query(service, turn.now))
     }
 
@@ -103,22 +100,22 @@ impl Pushes {
 
     /// Ends every subscription of a closed connection to a service.
     pub(crate) fn forget(&self, id: ConnectionId, service: &ServiceKey) {
-        self.remove(service, None, |s| s.connection == id);
+        self.remove(id, service, None, |_| true);
     }
 
     /// Removes subscriptions. `connection` is the one that they belong to, if it is open.
     fn remove(
         &self,
+        id: ConnectionId,
         service: &ServiceKey,
         connection: Option<&Connection>,
         is_it: impl Fn(&Subscriber) -> bool,
     ) {
         if let Some(topic) = self.topics.get(service) {
             let mut topic = topic.lock();
-            let n_former = topic.subscribers.len();
-            topic.subscribers.retain(|s| !is_it(s));
+            let n_removed = topic.subscribers.remove(id, is_it);
             if let Some(connection) = connection {
-                connection.end_subscriptions(service, n_former - topic.subscribers.len());
+                connection.end_subscriptions(service, n_removed);
             }
         }
         self.topics.drop_if_empty(service);

@@ -160,6 +160,11 @@ impl Progress {
         }
     }
 
+    /// True until the push that each new subscription gets is sent.
+    pub(super) fn is_first_due(&self) -> bool {
+        self.is_first_due
+    }
+
     /// True when the last push that has ended has failed.
     pub(super) fn is_failing(&self) -> bool {
         self.failures > 0

@@ -107,6 +107,9 @@ impl Pushes {
         let mut stamp = None;
         let from = cut.udp_at.take().map_or(Bound::Unbounded, Bound::Included);
         for (target, subscriber) in topic.udp.range_mut((from, Bound::Unbounded)) {
+            if !cut.serves(&subscriber.progress) {
+                continue;
+            }
             match subscriber.progress.look(version, list.changed, now) {
                 Due::No => continue,
                 Due::At(at) => {

@@ -18,6 +18,7 @@ mod gone_on_time;
 mod interleaving;
 mod links;
 mod memory;
+mod merge_window;
 mod mirrored_rows;
 mod moving;
 mod moving_by_operators;
