@@ -24,7 +24,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Moves the gRPC clients of a member to the others, and keeps new ones away
 #[derive(Args)]
 #[command(
-    after_help = "Take the node out of a load balancer first, unless that checks readiness with failIfDrained=true. The drain outlasts restarts. The node stays a member, and serves HTTP."
+    after_help = "Take the node out of a load balancer first, unless that checks readiness with failIfDrained=true.\n\
+                  The drain outlasts restarts. The node stays a member, and serves HTTP."
 )]
 pub(crate) struct Drain {
     /// its address, as `members` shows it [default: the asked node]
