@@ -35,6 +35,7 @@ pub struct Flood {
     query: Payload,
     /// CPU seconds of the node for one query.
     cost: f64,
+    min_cores: f64,
 }
 
 impl Flood {
@@ -58,11 +59,18 @@ impl Flood {
             cost: (node.cpu_time()? - before).as_secs_f64() / N_TRIAL_QUERIES as f64,
             clients,
             query,
+            min_cores: MIN_CORES,
         })
     }
 
+    /// For a node that needs this quota for other work.
+    #[must_use]
+    pub fn with_min_cores(self, min_cores: f64) -> Self {
+        Flood { min_cores, ..self }
+    }
+
     fn cores(&self) -> f64 {
-        (self.cost * WANTED_RATE).clamp(MIN_CORES, MAX_CORES)
+        (self.cost * WANTED_RATE).min(MAX_CORES).max(self.min_cores)
     }
 
     /// Gives the node so little CPU time that a small flood is enough.

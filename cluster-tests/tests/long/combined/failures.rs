@@ -2,7 +2,6 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::Node;
-use cluster_tests::cpu_quota::CpuQuota;
 use cluster_tests::flood::Flood;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
@@ -163,7 +162,8 @@ async fn flood(stage: &Stage, mut hold: Hold<'_>) -> Result<()> {
     let node = stage.failing_node();
     while (&mut hold).now_or_never().is_none() {
         let flood = Flood::prepare(node, &stage.services[0], Some(&stage.west.machine_token)).await?;
-        let _quota = CpuQuota::limit(node, CORES)?;
+        let flood = flood.with_min_cores(CORES);
+        let _quota = flood.limit(node)?;
         tokio::spawn(flood.run(secs(60))).await??;
     }
     Ok(())
