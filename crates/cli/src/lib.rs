@@ -44,6 +44,7 @@ mod settings;
 mod site_remarks;
 mod sites;
 mod store;
+mod temporary_file;
 mod typed_name;
 mod users;
 mod verify;

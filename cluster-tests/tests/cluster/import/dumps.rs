@@ -108,6 +108,10 @@ async fn a_dump_is_read_as_people_save_it() -> Result<()> {
         &node.address(),
     ]);
     command.current_dir(node.dir()).stdout(Stdio::null());
+    // As in the image, which has no /tmp.
+    command
+        .env("TMPDIR", "missing")
+        .env("ROLLCALL_DATA_DIR", node.dir());
     let mut child = binary::spawn(command.stdin(std::fs::File::open(node.dir().join("file"))?))?;
     ensure!(
         tokio::task::spawn_blocking(move || child.wait())

@@ -171,7 +171,8 @@ async fn import(call: &Invocation, server: &Server, arguments: Import) -> Result
         let namespace = &call.namespace(&arguments.within).await?;
         lookup::check_namespace(call, namespace).await?;
         let file = arguments.file.unwrap_or_default();
-        return Ok(import::file::run(server, namespace, &file, &policy, is_check).await?);
+        let spare = call.target.config.data_dir.as_deref();
+        return Ok(import::file::run(server, namespace, &file, &policy, is_check, spare).await?);
     };
     if namespace_of(&arguments.within.namespace.unwrap_or_default()) != DEFAULT_NAMESPACE {
         return Err(CommandError::NamespaceWithFrom);

@@ -30,8 +30,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// Opens and checks a file, a pipe, or standard input. `spare` takes the copy on a machine without a directory for temporary
-    /// files, such as the container image.
+    /// Opens and checks a file, a pipe, or standard input. `spare` is as in [`crate::temporary_file::create`].
     pub(super) fn open(path: &str, spare: Option<&Path>) -> Result<Self, SourceError> {
         let (name, pipe): (String, Box<dyn Read + Send>) = match path {
             STANDARD_INPUT => ("standard input".into(), Box::new(io::stdin())),
@@ -44,7 +43,7 @@ impl Source {
                 (path.into(), Box::new(file))
             }
         };
-        let copy = tempfile::tempfile().or_else(|error| spare.map_or(Err(error), tempfile::tempfile_in));
+        let copy = crate::temporary_file::create(spare);
         let file = copy.map_err(|error| SourceError::Copy(name.clone(), error))?;
         let check = check(&name, Copying { pipe, copy: &file })?;
         Ok(Source { name, check, file })

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek};
+use std::path::Path;
 
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
@@ -18,6 +19,7 @@ use super::pipeline::Pipeline;
 use super::{ImportError, accounts, namespaces};
 use crate::config::server::Server;
 use crate::output::note;
+use crate::temporary_file;
 
 /// Largest file with metadata in a zip file, in bytes: enough for a million configurations.
 const MAX_METADATA: usize = 1 << 30;
@@ -32,9 +34,10 @@ struct Input<'a> {
 
 impl<'a> Input<'a> {
     /// Copies a pipe into a temporary file without a name.
-    fn open(name: &'a str) -> io::Result<Self> {
+    fn open(name: &'a str, spare: Option<&Path>) -> io::Result<Self> {
         let copy = |source: &mut dyn Read| {
-            let copied = tempfile::tempfile().and_then(|mut file| io::copy(source, &mut file).map(|_| file));
+            let copied =
+                temporary_file::create(spare).and_then(|mut file| io::copy(source, &mut file).map(|_| file));
             copied
                 .map_err(|error| io::Error::new(error.kind(), format!("cannot copy it into TMPDIR: {error}")))
         };
@@ -73,13 +76,15 @@ fn unreadable(name: &str) -> impl Fn(io::Error) -> ImportError {
     }
 }
 
-/// Imports a file. `namespace` is for the configurations of a zip file. Returns what to print.
+/// Imports a file. `namespace` is for the configurations of a zip file, and `spare` as in [`temporary_file::create`].
+/// Returns what to print.
 pub(in super::super) async fn run(
     here: &Server,
     namespace: &str,
     file: &str,
     policy: &str,
     is_check: bool,
+    spare: Option<&Path>,
 ) -> Result<String, ImportError> {
     let options = Options {
         policy: match policy.to_lowercase().as_str() {
@@ -91,7 +96,7 @@ pub(in super::super) async fn run(
         origin: Some(Origin::File),
         check: is_check,
     };
-    let input = Input::open(file).map_err(unreadable(file))?;
+    let input = Input::open(file, spare).map_err(unreadable(file))?;
     if input.starts_with(b"PK").map_err(unreadable(input.name))? {
         return zip_file(here, options, namespace, &input).await;
     }
