@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 from compare import __main__ as main
-from compare import machine, servers, tables
+from compare import machine, servers, tables, train
 from compare.loads import NEW_NODES, OLD_NODES, STEPS, Figure, Kind, Load, loads
 from compare.results import Results, Spread
 
@@ -161,6 +161,54 @@ def test_a_read_over_grpc_is_compared_with_one_of_the_same_size_over_http() -> N
         results.add(load, "Rollcall", 1, [{"per_s": 1, tables.CPU_TIME: cpu_time}])
     table = tables.report(results).partition("against HTTP")[2]
     assert "| gRPC configuration, 10 KB | 1.20 |\n| gRPC configuration, 100 KB | 1.50 |" in table
+
+
+def loads_of(step, quick=False):
+    return [load for load in loads(1, 1, quick) if load.step == step]
+
+
+def test_a_filtered_list_is_compared_with_its_own_unfiltered_one():
+    results = Results(["Rollcall"])
+    for load, unfiltered in zip(loads_of("filtered"), (50, 100, 200, 300), strict=True):
+        results.add(load, "Rollcall", 1, [{tables.CPU_TIME: 300}, {tables.CPU_TIME: unfiltered}])
+    table = tables.report(results).partition("against an unfiltered list")[2]
+    assert [line.split()[-2] for line in table.splitlines()[2:]] == ["6.00", "3.00", "1.50", "1.00"]
+
+
+def test_a_deployment_has_three_ratios_and_fails_with_a_wrong_list():
+    [load] = loads_of("deployment")
+    results = Results(["Rollcall", "other"])
+    results.add(load, "Rollcall", 1, [{"server_cpu_s": 3, "bytes_per_subscriber": 24e6, "stale_p99_ms": 450, "verify_bad": 0}])
+    results.add(load, "other", 1, [{"server_cpu_s": 12, "bytes_per_subscriber": 20e6, "stale_p99_ms": 900, "verify_bad": 2}])
+    text = tables.report(results)
+    assert "| CPU time of a deployment | 3.00 | 12.0 | 0.250 |" in text
+    assert "| lists for each subscriber | 24.0 | 20.0 | 1.20 |" in text
+    assert "| a removed instance stays listed, p99 | 450 | 900 | 0.500 |" in text
+    assert results.failures == ["other, CPU time of a deployment, round 1: verify_bad 2"]
+
+
+@pytest.mark.parametrize("step", ["deployment", "filtered"])
+@pytest.mark.parametrize("flag", ["--warm", "--quick"])
+def test_large_services_are_measured_at_each_single_registry(monkeypatch, step, flag):
+    monkeypatch.setattr(sys, "argv", f"bench {flag} --without-logins --program old=a --server one=b --cluster three=c".split())
+    compared = main.contenders(main.parse())
+    assert [server.name for server in compared if server.takes(loads_of(step)[0])] == ["Rollcall", "old", "one"]
+
+
+def test_a_deployment_warms_up_with_its_rehearsal_and_by_its_cpu_time(monkeypatch):
+    [load] = loads_of("deployment")
+    rows = {load.rehearsal: [{tables.CPU_TIME: 20_000}]}
+    monkeypatch.setattr(main, "run_load", lambda _, load, __: {"rows": rows[load.arguments]})
+    assert main.rates_of(None, None, load) == [50]
+
+
+def test_the_training_has_large_services(monkeypatch):
+    commands = []
+    monkeypatch.setattr(train, "run_regload", lambda _, __, arguments: commands.append(arguments))
+    train.at_one_node(None, [], {Kind.RATE})
+    train.spread_over(None, [])
+    for beginning in ("deployment --instances 500 ", "filtered --dubbo --instances 500 "):
+        assert any(command.startswith(beginning) for command in commands)
 
 
 def test_a_run_replaces_only_the_tables_of_the_former_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

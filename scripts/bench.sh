@@ -18,6 +18,8 @@
 #   storm                    14,000 clients return at once to three nodes
 #   publish                  publications on three nodes, beside etcd, which comes from conda-forge
 #   aged                     publications on new nodes, and on nodes with a full history, event journal and audit log
+#   deployment               a rolling deployment of 500 instances with 100 subscribers: CPU time, bytes and delay
+#   filtered                 long lists with a filter by health or cluster, against unfiltered ones of the same length
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)

@@ -98,7 +98,7 @@ def contenders(options: argparse.Namespace) -> list[Server]:
 
 def given(options: argparse.Namespace) -> list[Server]:
     """The servers of `--server` and `--cluster`. The memory of one that stays says nothing about a single load."""
-    kinds = frozenset({Kind.RATE, Kind.PUSH}) if options.warm else Server.kinds
+    kinds = Server.kinds - {Kind.INSTANCE, Kind.CONNECTION} if options.warm else Server.kinds
     return [
         *(Server(name, command, kinds) for name, command in options.server),
         *(Server(name, command, kinds, forms_cluster=True, runs_alone=False) for name, command in options.cluster),
@@ -127,11 +127,14 @@ def warm_up(options: argparse.Namespace, chosen: list[Load], results: Results, s
 
 
 def rates_of(options: argparse.Namespace, server: Server, load: Load) -> list[float]:
-    """Empty if the load fails, as it may at a cold server."""
+    """Empty if the load fails, as it may at a cold server. A load with a fixed pace has the rate for a second of CPU time."""
     try:
-        return [row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]]
+        rows = run_load(options, load.rehearsed(), server)["rows"]
     except subprocess.SubprocessError:
         return []
+    if Kind.CPU in load.kinds:
+        return [1e6 / row[tables.CPU_TIME] for row in rows if row.get(tables.CPU_TIME)]
+    return [row.get(Kind.RATE.value, 0) for row in rows]
 
 
 @contextlib.contextmanager

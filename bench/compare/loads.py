@@ -1,6 +1,6 @@
 """The loads of `regload`, and the figures that are read from their results."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 
 
@@ -15,6 +15,9 @@ class Kind(Enum):
     IDLE = "cpu_pct"
     STORM = "storm_s"
     WRITES = "writes_per_s"
+    CPU = "server_cpu_s"
+    LIST_BYTES = "bytes_per_subscriber"
+    STALE = "stale_p99_ms"
 
 
 @dataclass(frozen=True)
@@ -35,6 +38,11 @@ class Load:
     nodes: int = 1
     settings: tuple[tuple[str, str], ...] = ()
     """Variables for the environment of each node."""
+    rehearsal: str = ""
+    """Other arguments for warming a server up, if the load itself would take too long for that."""
+
+    def rehearsed(self) -> "Load":
+        return replace(self, arguments=self.rehearsal or self.arguments)
 
     @property
     def name(self) -> str:
@@ -71,8 +79,24 @@ def read_figure(protocol: str, kilobytes: int) -> Figure:
 OVER_HTTP = {read_figure("gRPC", size): read_figure("HTTP", size) for size in READ_KILOBYTES}
 """The gRPC reads of the step `config-read`, each with the same read over HTTP."""
 
+FILTERS = {
+    "HTTP list, 174 healthy hosts of 175": "--http --instances 175",
+    "HTTP list, a cluster with 175 hosts of 350": "--http --instances 350 --by-cluster",
+    "gRPC query, 499 healthy Dubbo hosts of 500": "--dubbo --instances 500",
+    "gRPC query, a cluster with 250 Dubbo hosts of 500": "--dubbo --instances 500 --by-cluster",
+}
+UNFILTERED = {Figure(name, Kind.RATE): Figure(f"{name}: only these, unfiltered", Kind.RATE, 1) for name in FILTERS}
+"""The lists of the step `filtered`, each with an unfiltered one of the same length."""
+
+DEPLOYMENT = (
+    Figure("CPU time of a deployment", Kind.CPU),
+    Figure("lists for each subscriber", Kind.LIST_BYTES),
+    Figure("a removed instance stays listed, p99", Kind.STALE),
+)
+DEPLOYMENT_KINDS = frozenset(figure.kind for figure in DEPLOYMENT)
+
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "config-read", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged")
+STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged", "deployment", "filtered")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -145,6 +169,13 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         remote = f"push --remote --subscribers 2 --instances 10 --flips {amount(20) + 2} --gap-ms 100 --jitter-ms 200"
         return [*rates, Load("cluster", remote, (Figure("a subscriber at each other node", Kind.PUSH),), 3)]
 
+    def deployment() -> Load:
+        size = f"--instances {amount(500)} --subscribers {amount(100)} --changes 10 --replaced 5"
+        # A JVM compiles what it has run thousands of times. So a warm-up, which begins with the quick loads, has many changes.
+        rehearsal = "--instances 100 --subscribers 100 --changes 400 --replaced 200" if quick else size
+        arguments = f"deployment {size} --duration {amount(30)}"
+        return Load("deployment", arguments, DEPLOYMENT, rehearsal=f"deployment {rehearsal} --duration 12")
+
     no_clients = "--conns 0 --services 0 --instances-per 0 --verify 0"
     many_clients = f"--conns {amount(14_000)} --instances-per 10"
 
@@ -193,4 +224,6 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         aged(NEW_NODES, 10_000),
         aged(FULL_HISTORY, 10_000, ROLLCALL_HISTORY_SIZE="4MiB"),
         aged(OLD_NODES, 50_000, ROLLCALL_HISTORY_SIZE="16MiB", ROLLCALL_EVENTS_SIZE="1MiB", ROLLCALL_AUDIT_SIZE="8MiB"),
+        deployment(),
+        *(Load("filtered", f"filtered {FILTERS[figure.name]} {timed}", (figure, other)) for figure, other in UNFILTERED.items()),
     ]

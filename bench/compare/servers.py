@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from .loads import Kind, Load
+from .loads import DEPLOYMENT_KINDS, Kind, Load
 
 PORT = int(os.environ.get("BENCH_PORT", "23848"))
 START_SECONDS = 300
@@ -42,7 +42,7 @@ class Server:
     name: str
     command: str
     """For the shell. It runs in an empty directory, and finds its HTTP port in `$PORT`."""
-    kinds: frozenset[Kind] = frozenset({Kind.RATE, Kind.PUSH, Kind.INSTANCE, Kind.CONNECTION})
+    kinds: frozenset[Kind] = frozenset({Kind.RATE, Kind.PUSH, Kind.INSTANCE, Kind.CONNECTION, *DEPLOYMENT_KINDS})
     """What is measured of it."""
     forms_cluster: bool = False
     joins_first_node: bool = False
@@ -53,7 +53,7 @@ class Server:
     def takes(self, load: Load) -> bool:
         if load.step == "cluster" and not self.forms_cluster:
             return False
-        if load.step == "config-read" and self.name == BASELINE:
+        if load.step in ("config-read", "filtered") and self.name == BASELINE:
             return False
         if not self.runs_alone and (load.step != "cluster" or load.nodes == 1):
             return False

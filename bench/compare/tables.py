@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, OVER_HTTP, Figure, Kind
+from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, OVER_HTTP, UNFILTERED, Figure, Kind
 from .results import Results, Spread
 from .servers import BASELINE, ROLLCALL, WITH_LOGINS
 
@@ -36,23 +36,30 @@ def report(results: Results) -> str:
     def against_new_nodes(server: str) -> Column:
         return server, lambda figure: _cell(results.growth(figure, NEW_NODES, server, CPU_TIME), 2)
 
-    def against_one_node(server: str) -> Column:
-        return server, lambda figure: _cell(results.growth(figure, ON_ONE_NODE[figure], server, CPU_TIME), 2)
+    def against(what: str, references: dict[Figure, Figure]) -> str:
+        def column(server: str) -> Column:
+            return server, lambda figure: _cell(results.growth(figure, references[figure], server, CPU_TIME), 2)
 
-    def against_http(server: str) -> Column:
-        return server, lambda figure: _cell(results.growth(figure, OVER_HTTP[figure], server, CPU_TIME), 2)
+        figures = [figure for figure in rates if figure in references]
+        return _table(f"the same, against {what}", figures, [column(server) for server in results.measured(figures)])
 
-    reads = [figure for figure in rates if figure in OVER_HTTP]
+    cpu, lists, stale = (results.figures(kind) for kind in (Kind.CPU, Kind.LIST_BYTES, Kind.STALE))
     clustered = [figure for figure in rates if figure in ON_ONE_NODE]
     aged = [figure for figure in writes if figure in (FULL_HISTORY, OLD_NODES)]
     parts = [
         _table("thousands a second", rates, values(rates, 1, 1000)),
         _table("ratio of rates", rates, ratios(rates)),
         _table("CPU time of a request, µs", rates, values(rates, 1, name=CPU_TIME)),
-        _table("the same, against HTTP", reads, [against_http(server) for server in results.measured(reads)]),
-        _table("the same, against one node", clustered, [against_one_node(server) for server in results.measured(clustered)]),
+        against("HTTP", OVER_HTTP),
+        against("an unfiltered list", UNFILTERED),
+        against("one node", ON_ONE_NODE),
         _table("lists that stay incomplete", clustered, values(clustered, 0, name="verify_bad")),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),
+        _table("the server, s", cpu, values(cpu, 1) + ratios(cpu)),
+        _table("the load generator, s", cpu, values(cpu, 1, name="harness_cpu_s")),
+        _table("in a deployment, MB", lists, values(lists, 1, 1e6) + ratios(lists)),
+        _table("in a deployment, pushes", lists, values(lists, 0, name="pushes_per_subscriber")),
+        _table("in a deployment, ms", stale, values(stale, 0) + ratios(stale)),
         _table("resident memory, bytes", memory, values(memory, 0)),
         _table("resident memory of the empty node, MiB", filled, values(filled, 0, name="rss_before_mb")),
         _table("the same with all instances", filled, values(filled, 0, name="rss_held_mb")),

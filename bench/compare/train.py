@@ -33,10 +33,10 @@ def at_one_node(regload: Path, target: list[str], kinds: set[Kind]) -> None:
 
 
 def spread_over(regload: Path, nodes: list[Process]) -> None:
-    """Each node forwards, owns and replicates at the same time."""
+    """Each node forwards, owns and replicates at the same time. Only a deployment of full size has long filtered pushes."""
     for load in loads(seconds=1.5, warmup=0, quick=False):
-        if load.step == "cluster" and load.nodes == len(nodes):
-            run_regload(regload, targets(nodes), load.arguments)
+        if load.step == "deployment" or (load.step == "cluster" and load.nodes == len(nodes)):
+            run_regload(regload, targets(nodes), load.rehearsed().arguments)
 
 
 def store(nodes: list[Process]) -> None:
