@@ -20,7 +20,7 @@ use super::queries::{self, AiSelector};
 use crate::application::Application;
 use crate::configs::Refusal;
 use crate::configs::batch::BatchEdit;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Most attempts of a change. In each round, one of the concurrent changes of a manifest wins.
 const ATTEMPTS: usize = 32;

@@ -11,7 +11,7 @@ use rollcall_node::rights::{Access, Denial};
 use super::error::AiError;
 use super::queries::{self, AiSelector};
 use crate::application::Application;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// The right for a server covers its own services. Any other service needs a right of its own, or a reference to it would
 /// let the sender read its addresses and add some.

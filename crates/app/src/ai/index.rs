@@ -22,7 +22,7 @@ use tracing::warn;
 use super::error::AiError;
 use crate::configs::group_watch::GroupWatch;
 use crate::configs::{Configurations, Refusal};
-use crate::weighted_cache::weighted_cache;
+use crate::support::weighted_cache::weighted_cache;
 
 /// Memory for prepared versions, in bytes.
 const CACHE_BYTES: u64 = 64 << 20;

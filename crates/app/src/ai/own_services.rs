@@ -15,8 +15,8 @@ use rollcall_node::NodeError;
 use super::error::AiError;
 use super::index::IndexEntry;
 use crate::application::Application;
-use crate::persistent_instances;
-use crate::sender::Sender;
+use crate::naming::persistent_instances;
+use crate::request::sender::Sender;
 
 /// The key in the metadata by which Nacos knows a service with a fixed address.
 const MARK: &str = "__nacos.ai.mcp.service__";

@@ -13,7 +13,7 @@ use smol_str::SmolStr;
 use super::error::AiError;
 use super::index::{IndexEntry, Prepared};
 use crate::application::Application;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Longest name, id or version in a request, in bytes. Imported ones may be longer than those of a release.
 const LONGEST: usize = 512;

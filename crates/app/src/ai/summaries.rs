@@ -8,7 +8,7 @@ use super::error::AiError;
 use super::index::IndexEntry;
 use super::queries::{self, AiSelector, endpoints};
 use crate::application::Application;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Longest description in a summary, in characters.
 const DESCRIPTION: usize = 1_000;

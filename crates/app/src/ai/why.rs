@@ -9,7 +9,7 @@ use rollcall_core::ServiceKey;
 
 use super::queries::{self, AiSelector};
 use crate::application::Application;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 use crate::why;
 
 /// Largest number of services of other versions in an explanation.

@@ -8,7 +8,7 @@ use std::path::Path;
 use rollcall_domain::audit_entry::Entry;
 use rollcall_settings::features::AuditPlace;
 
-use crate::rotating_log::{self, RotatingLog};
+use crate::support::rotating_log::{self, RotatingLog};
 
 /// A kind of entries. Each kind has half of the space.
 #[derive(Clone, Copy)]

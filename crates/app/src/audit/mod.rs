@@ -4,6 +4,7 @@
 //! log of the process, so none is lost. Logins and refusals have files of their own, and their repetitions are counted. So
 //! no stranger can push changes out of the log.
 
+pub(crate) mod audited_change;
 mod files;
 mod search;
 mod state;
@@ -27,6 +28,7 @@ use tracing::warn;
 
 use self::files::{Files, Kind};
 
+pub use self::audited_change::{ChangeFailure, run_change};
 pub use self::search::EntryPosition;
 pub use self::state::Target;
 pub use rollcall_domain::audit_entry::{Changed, Entry, Verdict, short};

@@ -14,7 +14,7 @@ use crate::audit::Audit;
 use crate::auth::Users;
 use crate::auth::copies::Copies;
 use crate::auth::directory::{Directory, Rows, version};
-use crate::leader_wait::{LEADER, RETRY_INTERVAL};
+use crate::store::leader_wait::{LEADER, RETRY_INTERVAL};
 
 /// Time between two looks at the store while the node serves.
 const PERIOD: Duration = Duration::from_millis(400);

@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 use crate::auth::ldap_passwords::LdapPasswords;
 use crate::auth::passwords::Passwords;
 use crate::auth::provider_health::ProviderHealth;
-use crate::weighted_cache::weighted_cache;
+use crate::support::weighted_cache::weighted_cache;
 
 /// Number of bearer tokens that a node remembers, if they have few groups.
 const REMEMBERED: usize = 16_384;

@@ -18,7 +18,7 @@ use crate::configs::baselines::{check_fingerprints, check_owner};
 use crate::configs::request_error::RequestError;
 use crate::fallbacks::administration::write as write_fallback;
 use crate::fallbacks::checks::check_form as check_fallback;
-use crate::persistent_instances;
+use crate::naming::persistent_instances;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
 use crate::rules::administration::put as put_rule;

@@ -29,7 +29,7 @@ use rollcall_wire::timestamp::timestamp;
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::persistent_instances;
+use crate::naming::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
 use crate::webhooks::administration;

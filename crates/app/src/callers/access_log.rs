@@ -23,7 +23,7 @@ use serde::Serialize;
 use tracing::warn;
 
 use super::request_record::{RequestRecord, call_name};
-use crate::rotating_log::RotatingLog;
+use crate::support::rotating_log::RotatingLog;
 use crate::switches::ACCESS_LOG;
 
 /// The name of the files. Those named `access` belong to the audit log.

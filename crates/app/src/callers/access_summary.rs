@@ -10,7 +10,7 @@ use rollcall_api_types::{ColdSort, Time};
 use rollcall_wire::json;
 
 use super::access_log::FILE_NAME;
-use crate::rotating_log;
+use crate::support::rotating_log;
 
 /// Largest size of the different lines in a summary.
 const SUMMARY_BYTES: usize = 4 << 20;

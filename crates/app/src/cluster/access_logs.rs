@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::callers::access_summary::summarize;
-use crate::member_questions::{self, Answers, Question};
-use crate::sender::Sender;
-use crate::text_filter::bounded;
+use crate::request::member_questions::{self, Answers, Question};
+use crate::request::sender::Sender;
+use crate::request::text_filter::bounded;
 
 /// Asks a member to sum up its access log.
 #[derive(Serialize, Deserialize)]

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::audit::EntryPosition;
-use crate::member_questions::{self, Answers, Question};
-use crate::sender::Sender;
+use crate::request::member_questions::{self, Answers, Question};
+use crate::request::sender::Sender;
 
 /// Longest text of a filter, in bytes. No text in an entry is longer.
 const LONGEST: usize = 1 << 10;

@@ -1,15 +1,18 @@
-//! Moves gRPC clients between members, and drains members.
+//! Moves gRPC clients between members.
 
+use rollcall_api_types::ApiError;
 use rollcall_api_types::administration::{ClientMove, MovedClients};
-use rollcall_api_types::{ApiError, MissingReason};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::cluster::{health, nodes};
-use crate::member_questions::{self, Question};
-use crate::sender::Sender;
+use crate::cluster::nodes;
+use crate::request::member_questions::{self, Question};
+use crate::request::sender::Sender;
+
+#[doc(hidden)]
+pub use crate::node_drain::{drain, end_drain};
 
 /// The share by which a member may have more clients than the mean, unless an operator names another.
 pub const USUAL_EXCESS: f64 = 0.1;
@@ -94,64 +97,4 @@ pub async fn move_clients(
         .at("connection")),
         ((_, n_clients), _) => Ok(moved(n_clients)),
     }
-}
-
-/// Drains the member with this address, or this node.
-///
-/// # Errors
-/// 404 for an unknown member. 409 when no other member would take its clients, or when its version knows no drain.
-pub async fn drain(
-    app: &Application,
-    sender: &Sender,
-    address: Option<&str>,
-) -> Result<MovedClients, ApiError> {
-    let (address, exec) = (nodes::member(app, "node", address)?, app.executor());
-    // A silent member learns of the drain when it is back.
-    let missing = member_questions::ask_one(app, sender, &address, health::Report)
-        .await
-        .err();
-    if missing
-        .as_ref()
-        .is_some_and(|missing| missing.reason == MissingReason::Older)
-    {
-        return Err(ApiError::conflict(format_args!(
-            "{address} runs an older version, which cannot be drained"
-        )));
-    }
-    let moves = &exec.node().moves;
-    let (own, others): (Vec<_>, Vec<_>) = moves
-        .member_loads()
-        .into_iter()
-        .partition(|load| load.address == address);
-    if !others
-        .iter()
-        .any(|other| other.is_serving && !moves.is_drained(&other.address))
-    {
-        return Err(ApiError::conflict(format_args!(
-            "no other member would take the clients of {address}"
-        )));
-    }
-    exec.with_node(|node, turn| node.moves.set_drained(&address, true, turn));
-    Ok(MovedClients {
-        clients: own
-            .iter()
-            .filter(|load| load.is_serving)
-            .map(|load| load.sdk_connections)
-            .sum(),
-        missing: missing.into_iter().collect(),
-    })
-}
-
-/// Ends the drain of the member with this address, or of this node. It may have left the member list.
-///
-/// # Errors
-/// 404 for an address that is neither drained nor a member.
-pub fn end_drain(app: &Application, address: Option<&str>) -> Result<(), ApiError> {
-    let exec = app.executor();
-    let address = match address.filter(|address| exec.node().moves.is_drained(address)) {
-        Some(address) => address.to_owned(),
-        None => nodes::member(app, "node", address)?,
-    };
-    exec.with_node(|node, turn| node.moves.set_drained(&address, false, turn));
-    Ok(())
 }

@@ -3,8 +3,14 @@
 pub mod access_logs;
 pub mod audit_logs;
 pub mod clients;
-pub mod health;
 pub mod nodes;
 pub mod process;
 pub mod requests;
+pub(crate) mod serving_time;
 pub mod store;
+mod store_digests;
+
+pub use store_digests::store_digests;
+
+#[doc(hidden)]
+pub use crate::former_names::health;

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::cluster::store;
-use crate::member_questions::{self, Question};
-use crate::sender::Sender;
+use crate::request::member_questions::{self, Question};
+use crate::request::sender::Sender;
 
 /// What this node says about itself.
-pub(super) fn report(app: &Application) -> NodeReport {
+pub(crate) fn report(app: &Application) -> NodeReport {
     let (node, store) = (app.executor().node(), store::status(app));
     let metrics = node.metrics(app.executor().now());
     NodeReport {
@@ -61,7 +61,7 @@ impl Question for Repairs {
 }
 
 /// All members by address, as this node sees them.
-pub(super) fn seen(app: &Application) -> Vec<ClusterNode> {
+pub(crate) fn seen(app: &Application) -> Vec<ClusterNode> {
     let (node, now) = (app.executor().node(), app.executor().now());
     let (loads, leader) = (node.moves.member_loads(), store::status(app).leader);
     let nodes = node.reports.members(now).into_iter().map(|member| {

@@ -8,7 +8,7 @@ use rollcall_settings::keys::{KEYS, Key, is_secret};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::Question;
+use crate::request::member_questions::Question;
 
 /// Asks for all settings.
 #[derive(Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::Question;
+use crate::request::member_questions::Question;
 
 /// Asks how a member sees the store.
 #[derive(Serialize, Deserialize)]

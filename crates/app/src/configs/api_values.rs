@@ -11,7 +11,7 @@ use rollcall_domain::configs::table::Releases;
 use rollcall_domain::configs::writer::Writer;
 use smol_str::{SmolStr, ToSmolStr};
 
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 const TYPES: [(&str, ConfigurationType); 7] = [
     ("text", ConfigurationType::Text),

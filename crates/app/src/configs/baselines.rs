@@ -14,7 +14,7 @@ use rollcall_node::Subject;
 use super::api_values::{key_of, namespace_id};
 use super::request_error::RequestError;
 use super::{Configurations, Refusal};
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Longest source or alias, in characters.
 const MAX_NAME: usize = 256;

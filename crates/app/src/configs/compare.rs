@@ -21,8 +21,8 @@ use tokio::time::Instant;
 use super::api_values::{cursor_after, key_in, name_of, namespace_id, not_found};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
-use crate::scans::PAGE_TIME;
-use crate::sender::Sender;
+use crate::request::scans::PAGE_TIME;
+use crate::request::sender::Sender;
 
 /// Largest number of configurations of each side that one page looks at.
 const LOOKED_AT: usize = 5_000;

@@ -8,8 +8,8 @@ use rollcall_node::Subject;
 
 use super::listeners::{self, Listening};
 use crate::application::Application;
-use crate::sender::Sender;
-use crate::vault::KnownVersion;
+use crate::request::sender::Sender;
+use crate::store::vault::KnownVersion;
 
 /// Largest number of listeners that a response names.
 pub(crate) const MAX_NAMED_LISTENERS: usize = 20;

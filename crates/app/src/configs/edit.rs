@@ -20,7 +20,7 @@ use super::api_values::{author_of, gray_of, key_of, kind_of, leading, name_of, n
 use super::request_error::RequestError;
 use super::{Configurations, delivery_warnings};
 use crate::application::Application;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Longest note, in characters.
 const NOTE: usize = 1_000;

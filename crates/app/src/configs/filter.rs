@@ -17,8 +17,8 @@ use super::api_values::{
     attributes, formal_revision, gray_release, kind_of, leading, list, name_of, namespace_id, type_of,
 };
 use super::request_error::RequestError;
-use crate::sender::Sender;
-use crate::text_filter::TextFilter;
+use crate::request::sender::Sender;
+use crate::request::text_filter::TextFilter;
 
 /// Longest text to look for, in bytes.
 const PHRASE: usize = 1_000;

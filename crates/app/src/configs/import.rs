@@ -17,11 +17,11 @@ use rollcall_node::NodeError;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
+use crate::audit::audited_change::note_forbidden_item;
 use crate::audit::{Changed, Target};
-use crate::audited_change::note_forbidden_item;
 use crate::configs::Configurations;
 use crate::namespaces::Namespaces;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Why an import or a clone fails as a whole.
 #[derive(Debug, thiserror::Error)]

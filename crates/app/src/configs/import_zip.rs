@@ -9,7 +9,7 @@ use rollcall_domain::import::archive::{Archive, Bounds, Entry, Fault, Unknown};
 use rollcall_platform::work_limit::WorkPermit;
 
 use crate::configs::import::{Import, ImportError, ImportSummary, RefusedEntry};
-use crate::scans::Scans;
+use crate::request::scans::Scans;
 
 /// An upload may have one file for this many bytes that it may unpack to. A file costs about so much beside its content.
 const BYTES_PER_FILE: usize = 1_000;

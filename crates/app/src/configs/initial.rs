@@ -22,7 +22,7 @@ use super::Refusal;
 use super::batch::BatchEdit;
 use super::delivery_warnings::of_near_miss;
 use crate::application::Application;
-use crate::leader_wait::RETRY_INTERVAL;
+use crate::store::leader_wait::RETRY_INTERVAL;
 
 /// The author in the history.
 const AUTHOR: &str = "initial_configurations";

@@ -14,7 +14,7 @@ use super::api_values::key_of;
 use super::changed_keys::{KnownKeys, between, keys_of};
 use super::request_error::RequestError;
 use super::versions::KeptVersion;
-use crate::scans::{PAGE_TIME, Scans};
+use crate::request::scans::{PAGE_TIME, Scans};
 
 /// Longest key path, in bytes.
 const PATH: usize = 1_000;

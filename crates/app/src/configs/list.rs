@@ -17,10 +17,10 @@ use super::api_values::{cursor_after, key_in, leading, list, name_of, namespace_
 use super::filter::Filter;
 use super::request_error::RequestError;
 use crate::application::Application;
-use crate::filter_values::FilterValues;
-use crate::scans::PAGE_TIME;
-use crate::sender::Sender;
-use crate::sorted_page::SortedPage;
+use crate::request::filter_values::FilterValues;
+use crate::request::scans::PAGE_TIME;
+use crate::request::sender::Sender;
+use crate::request::sorted_page::SortedPage;
 
 /// Largest number of configurations whose contents one page searches.
 const SEARCHED: usize = 20_000;

@@ -24,9 +24,9 @@ use super::api_values::{key_of, name_of};
 use super::poll_succession::{Poll, remove_succeeded};
 use super::request_error::RequestError;
 use crate::application::Application;
-use crate::member_questions::{Answers, Question, ask_all};
-use crate::sender::Sender;
-use crate::vault::Vault;
+use crate::request::member_questions::{Answers, Question, ask_all};
+use crate::request::sender::Sender;
+use crate::store::vault::Vault;
 
 /// Time in which a client fetches a change, in milliseconds. Afterwards it is behind.
 const FETCH_TIME: u64 = 10_000;

@@ -15,7 +15,7 @@
 //! | `baselines.rs`, [`initial`] | what `config apply` remembers; the folder that fills a new store |
 //! | [`clone`] | copies configurations to another namespace or name |
 //! | `change_counts.rs` | the configurations that change most |
-//! | `history_budget.rs` | whether changes or evictions limit the size of the history |
+//! | `history_budget.rs`, `history_eviction.rs` | whether changes or evictions limit the size of the history; the task that evicts |
 //! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
 //! | [`list`], `filter.rs` | native API: pages, filters, the search in contents, removed configurations |
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
@@ -38,6 +38,7 @@ pub mod fetches;
 mod filter;
 pub(crate) mod group_watch;
 pub(crate) mod history_budget;
+mod history_eviction;
 pub mod import;
 pub mod import_zip;
 pub mod initial;
@@ -95,8 +96,9 @@ use self::listener_census::ListenerCensus;
 use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
 use self::upstream::Upstream;
-use crate::vault::Vault;
+use crate::store::vault::Vault;
 
+pub use self::history_eviction::evict_history;
 pub use rollcall_domain::configs::refusal::Refusal;
 
 /// Number of long texts whose syntax is checked at a time. A check needs many times the memory of its text.

@@ -6,7 +6,7 @@ use rollcall_core::{AboveLimit, Violation};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_node::{NodeError, Subject};
 
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// A failed request.
 #[derive(Debug, thiserror::Error)]

@@ -10,7 +10,7 @@ use rollcall_platform::work_limit::WorkLimit;
 use rollcall_wire::json;
 
 use super::disk_reads::DiskReads;
-use crate::weighted_cache::weighted_cache;
+use crate::support::weighted_cache::weighted_cache;
 
 /// Length of a text for which the cache makes room at the start.
 const USUAL: usize = 4 << 10;

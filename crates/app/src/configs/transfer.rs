@@ -23,7 +23,7 @@ use super::import::{Import, ImportError};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
 use crate::audit::Changed;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// The releases that an export has.
 ///

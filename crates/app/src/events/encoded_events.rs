@@ -8,7 +8,7 @@ use quick_cache::sync::Cache;
 use rollcall_journal::{EventId, Record};
 
 use crate::events::convert;
-use crate::weighted_cache::weighted_cache;
+use crate::support::weighted_cache::weighted_cache;
 
 /// Memory for the events, in bytes.
 const BUDGET: u64 = 4 << 20;

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::events::convert;
-use crate::member_questions::{Question, ask_others};
-use crate::sender::Sender;
+use crate::request::member_questions::{Question, ask_others};
+use crate::request::sender::Sender;
 
 /// Time after which a search ends with what it has.
 const SEARCH_TIME: Millis = Millis(150);

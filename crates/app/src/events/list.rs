@@ -8,7 +8,7 @@ use crate::application::Application;
 use crate::events::convert;
 use crate::events::encoded_events::EventJson;
 use crate::events::history::{self, EventSearch, Excerpt};
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// An [`EventPage`] in JSON: the events that the sender may see, the newest first.
 ///

@@ -11,9 +11,9 @@ use smol_str::SmolStr;
 use super::checks::{check_form, check_namespaces};
 use super::report;
 use crate::application::Application;
-use crate::fallback_values::{all_applied, applied, shown};
-use crate::sender::Sender;
-use crate::store_errors::write_failure;
+use crate::request::sender::Sender;
+use crate::store::errors::write_failure;
+use crate::store::fallback_values::{all_applied, applied, shown};
 
 /// The rules of the namespaces that the caller sees.
 ///

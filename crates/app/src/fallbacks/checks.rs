@@ -9,8 +9,8 @@ use rollcall_consensus::parts::fallbacks::{Key, Rule};
 use rollcall_core::RemoteNamespace;
 
 use crate::application::Application;
-use crate::naming::names;
-use crate::production_mark;
+use crate::namespaces::production_mark;
+use crate::request::names;
 
 /// Largest number of sources of a rule.
 const MAX_SOURCES: usize = 16;

@@ -9,8 +9,8 @@ use rollcall_core::ServiceKey;
 use rollcall_node::Node;
 use rollcall_node::fallbacks::{FallbackRule, FallbackRules, SourceLists};
 
-use crate::fallback_values::shown;
-use crate::naming::names::name_of;
+use crate::request::names::name_of;
+use crate::store::fallback_values::shown;
 
 /// Largest number of services in each list of a report.
 const LISTED: usize = 1000;

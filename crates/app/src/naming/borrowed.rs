@@ -16,17 +16,18 @@ use rollcall_node::rights::Scope;
 use rollcall_settings::address::join;
 
 use crate::application::Application;
-use crate::fallback_values::shown;
 use crate::naming::filters::ServiceFilter;
 use crate::naming::instances::InstanceFilter;
-use crate::naming::{names, remote_sources};
-use crate::sender::Sender;
+use crate::naming::remote_sources;
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::store::fallback_values::shown;
 
 /// Largest number of addresses of a source.
 const NAMED_MAX: usize = 10;
 
 /// True while the callers of a service get instances of another one.
-pub(super) fn borrows(node: &Node, service: &ServiceKey) -> bool {
+pub(crate) fn borrows(node: &Node, service: &ServiceKey) -> bool {
     let found = node.fallbacks.borrowing(service);
     found.is_some_and(|found| !found.borrowed.is_empty())
 }

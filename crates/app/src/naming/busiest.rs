@@ -10,10 +10,10 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::{self, Answers, Question};
 use crate::naming::filters::IpFilter;
-use crate::sender::Sender;
-use crate::text_filter::{TextFilter, bounded};
+use crate::request::member_questions::{self, Answers, Question};
+use crate::request::sender::Sender;
+use crate::request::text_filter::{TextFilter, bounded};
 
 /// Asks a member for its busiest callers that match.
 #[derive(Serialize, Deserialize)]

@@ -17,13 +17,13 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::member_questions::{Answers, Question, ask_all, ask_one};
 use crate::naming::filters::{IpFilter, ServiceFilter};
 use crate::naming::member_pages::{Part, merge};
-use crate::naming::names;
 use crate::naming::rights::shows_all;
-use crate::sender::Sender;
-use crate::text_filter::{TextFilter, bounded};
+use crate::request::member_questions::{Answers, Question, ask_all, ask_one};
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::request::text_filter::{TextFilter, bounded};
 
 /// Largest number of items in each list of one client.
 const USES_MAX: usize = 1_000;
@@ -41,7 +41,7 @@ fn key_of(found: &ClientInfo) -> Key {
 
 /// Selects clients by what they say of themselves, and by the addresses of their instances.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct ClientFilter {
+pub(crate) struct ClientFilter {
     ip: IpFilter,
     application: Option<String>,
     text: TextFilter,
@@ -88,7 +88,7 @@ impl ClientFilter {
 }
 
 /// A client of this node.
-pub(super) enum Client {
+pub(crate) enum Client {
     Pushed(LocalClient),
     /// All long polls from one address.
     Polling(SmolStr, BTreeSet<ConfigurationKey>),
@@ -141,16 +141,16 @@ pub(super) fn identity(node: &Node, client: &LocalClient) -> ClientIdentity {
 }
 
 /// Reads the clients of this node for one caller.
-pub(super) struct Clients<'a> {
-    pub(super) node: &'a Node,
-    pub(super) scope: &'a Scope,
+pub(crate) struct Clients<'a> {
+    pub(crate) node: &'a Node,
+    pub(crate) scope: &'a Scope,
     /// Only its namespace counts.
-    pub(super) within: &'a ServiceFilter,
+    pub(crate) within: &'a ServiceFilter,
 }
 
 impl Clients<'_> {
     /// The clients that match a filter and that the caller may see, in no order.
-    pub(super) fn all(&self, filter: &ClientFilter) -> Vec<Client> {
+    pub(crate) fn all(&self, filter: &ClientFilter) -> Vec<Client> {
         let mut all = self.candidates(filter);
         all.retain(|client| self.is_shown(client));
         all

@@ -15,12 +15,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::application::Application;
-use crate::carrier_record::{self, digest};
-use crate::member_questions::{Question, ask_all};
-use crate::naming::error::NamingError;
 use crate::naming::rows::has_instances;
-use crate::naming::{names, subscribers};
-use crate::sender::Sender;
+use crate::naming::subscribers;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::names;
+use crate::request::naming_error::NamingError;
+use crate::request::sender::Sender;
+use crate::store::carrier_record::{self, digest};
 
 /// Ends the problem of a service without instances, at all members.
 ///
@@ -57,7 +58,7 @@ pub async fn dismiss(app: &Application, sender: &Sender, name: &Name) -> Result<
 }
 
 /// True when a problem is only that of subscribers which wait for a dismissed service.
-pub(super) fn covers(node: &Node, problem: &Problem) -> bool {
+pub(crate) fn covers(node: &Node, problem: &Problem) -> bool {
     let is_dismissed = |name: &Name| {
         node.registry().record(&record_key(name)).is_some()
             && !has_instances(node.registry(), &names::known_key(name))

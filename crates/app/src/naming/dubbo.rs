@@ -12,8 +12,8 @@ use rollcall_node::rights::Scope;
 
 use crate::application::Application;
 use crate::naming::borrowed::borrows;
-use crate::naming::names;
 use crate::naming::rows::has_instances;
+use crate::request::names;
 
 const PREFIX: &str = "providers:";
 /// The group of the configurations in which Dubbo 3 lists the applications of each interface, with commas between them.
@@ -49,7 +49,7 @@ pub(crate) fn registered_name(node: &Node, service: &ServiceKey) -> Option<Servi
 
 /// Leaves a missing provider one problem, and a running one none. An interface that is mapped to an application stays as a
 /// note, because a consumer of Dubbo 2, or of another version of the interface, does lack it.
-pub(super) async fn excuse(app: &Application, scope: &Scope, problems: &mut Vec<Problem>) {
+pub(crate) async fn excuse(app: &Application, scope: &Scope, problems: &mut Vec<Problem>) {
     let node = app.executor().node();
     let service_of = |problem: &Problem| problem.subject.as_ref().map(names::known_key);
     let unregistered = |problem: &Problem| service_of(problem).filter(|_| problem.unregistered);

@@ -1,4 +1,4 @@
-//! Why a request about services, instances or overrides fails.
+//! Why a record of an operator is not changed.
 
 use rollcall_api_types::ApiError;
 use rollcall_core::ServiceKey;
@@ -6,18 +6,10 @@ use rollcall_core::registry::{Guarded, HiddenRows};
 use rollcall_node::NodeError;
 use smol_str::SmolStr;
 
-use crate::naming::names;
+use crate::request::names;
 
-/// Why a request about services, instances or overrides fails.
-#[derive(Debug, thiserror::Error)]
-pub enum NamingError {
-    /// The request is wrong, or names something that does not exist.
-    #[error(transparent)]
-    Request(#[from] ApiError),
-    /// The node refuses the write.
-    #[error(transparent)]
-    Node(#[from] NodeError),
-}
+#[doc(hidden)]
+pub use crate::request::naming_error::NamingError;
 
 /// Why a record is not changed.
 #[derive(Debug, thiserror::Error)]

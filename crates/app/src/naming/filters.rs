@@ -15,15 +15,15 @@ use rollcall_platform::ip_network::Network;
 use rollcall_settings::address::without_brackets;
 use serde::{Deserialize, Serialize};
 
-use crate::naming::names;
+use crate::request::names;
 
 /// Number of names that a walk copies while it locks the catalogue.
 const BATCH: usize = 256;
 
 /// Selects services by the parts of their names, which are checked.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct ServiceFilter {
-    pub(super) namespace: Option<String>,
+pub(crate) struct ServiceFilter {
+    pub(crate) namespace: Option<String>,
     pub(super) group: Option<String>,
     pub(super) name: Option<String>,
     /// True when `*` in the group and the name stands for any characters.
@@ -70,14 +70,14 @@ impl ServiceFilter {
     }
 
     /// All services of a namespace, or of all.
-    pub(super) fn of_namespace(namespace: Option<String>) -> Result<Self, ApiError> {
+    pub(crate) fn of_namespace(namespace: Option<String>) -> Result<Self, ApiError> {
         ServiceFilter::read(&ServiceSelector {
             namespace,
             ..ServiceSelector::default()
         })
     }
 
-    pub(super) fn has(&self, service: &ServiceKey) -> bool {
+    pub(crate) fn has(&self, service: &ServiceKey) -> bool {
         let fits = |wanted: &Option<String>, text: &str| match wanted {
             Some(wanted) if self.is_pattern => glob::matches(wanted, text),
             wanted => wanted.as_ref().is_none_or(|wanted| wanted == text),
@@ -87,7 +87,7 @@ impl ServiceFilter {
             && fits(&self.name, service.name())
     }
 
-    pub(super) fn has_namespace(&self, namespace: &str) -> bool {
+    pub(crate) fn has_namespace(&self, namespace: &str) -> bool {
         self.namespace.as_ref().is_none_or(|own| own == namespace)
     }
 
@@ -219,7 +219,7 @@ impl IpFilter {
         }
     }
 
-    pub(super) fn has(&self, ip: &str) -> bool {
+    pub(crate) fn has(&self, ip: &str) -> bool {
         match self {
             IpFilter::Any => true,
             IpFilter::Text(text) => host::is_same(text, ip),

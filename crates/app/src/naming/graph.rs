@@ -11,10 +11,11 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
 use crate::naming::filters::ServiceFilter;
-use crate::naming::{names, rows};
-use crate::sender::Sender;
+use crate::naming::rows;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::names;
+use crate::request::sender::Sender;
 
 /// Largest number of edges in a response. A member sends as many that touch the service in focus, and as many others.
 const EDGES_MAX: usize = 5_000;

@@ -14,18 +14,19 @@ use rollcall_runtime::executor::Executor;
 
 use crate::application::Application;
 use crate::naming::aspects::Aspect;
-use crate::naming::error::NamingError;
 use crate::naming::instance_selection::{Row, Selection, TOUCHED_MAX};
 use crate::naming::notes::Intent;
 use crate::naming::override_changes::{edited, end_target, quarantine, set_aspect};
 use crate::naming::overrides::quarantines_of;
+use crate::naming::persistent_instances;
 use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
 use crate::naming::target::Target;
-use crate::naming::{borrowed, instances, lending, names, rights};
-use crate::persistent_instances;
-use crate::sender::Sender;
+use crate::naming::{borrowed, instances, lending, rights};
+use crate::request::names;
+use crate::request::naming_error::NamingError;
+use crate::request::sender::Sender;
 
 /// What a request does with each of its instances.
 enum Action {

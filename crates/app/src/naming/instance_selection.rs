@@ -9,8 +9,9 @@ use rollcall_core::{RowKey, ServiceKey};
 use rollcall_node::Node;
 
 use crate::naming::filters::{IpFilter, ServiceFilter};
-use crate::naming::{borrowed, names, remote_sources, rows};
-use crate::sender::Sender;
+use crate::naming::{borrowed, remote_sources, rows};
+use crate::request::names;
+use crate::request::sender::Sender;
 
 /// Largest number of instances that one request changes.
 pub(super) const TOUCHED_MAX: usize = 10_000;

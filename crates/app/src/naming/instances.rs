@@ -17,9 +17,10 @@ use tokio::time::Instant;
 use crate::application::Application;
 use crate::naming::filters::{IpFilter, ServiceFilter, is_among, just_after};
 use crate::naming::overrides::Overrides;
-use crate::naming::{names, rows};
-use crate::sender::Sender;
-use crate::text_filter::{TextFilter, bounded};
+use crate::naming::rows;
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::request::text_filter::{TextFilter, bounded};
 
 /// Largest number of conditions on metadata in one request.
 const CONDITIONS_MAX: usize = 16;

@@ -8,10 +8,10 @@ use rollcall_node::rights::{Scope, subject_of};
 use rollcall_node::{Node, Subject};
 use rollcall_runtime::executor::Executor;
 
-use crate::fallback_values::shown;
-use crate::naming::names;
+use crate::namespaces::production_mark;
 use crate::naming::rows::has_instances;
-use crate::production_mark;
+use crate::request::names;
+use crate::store::fallback_values::shown;
 
 /// Largest number of rules that are named.
 const NAMED_MAX: usize = 10;

@@ -3,7 +3,7 @@
 use rollcall_api_types::{ColdSort, Cursor, Limit, Page};
 use serde::{Deserialize, Serialize};
 
-use crate::member_questions::Answers;
+use crate::request::member_questions::Answers;
 
 /// The items of one member that follow a cursor.
 #[derive(Debug, Serialize, Deserialize)]

@@ -15,21 +15,11 @@ use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_node::{Node, NodeError, Turn};
 use serde::{Deserialize, Serialize};
 
-use crate::carrier_record::{self, digest};
 use crate::naming::aspects::Aspect;
 use crate::naming::target::Target;
-use crate::sender::Sender;
-
-/// Shortest and longest duration of an override, in milliseconds.
-const DURATIONS: std::ops::RangeInclusive<u64> = 1_000..=365 * 86_400_000;
-
-/// Checks the field `duration` of an override or a drain.
-pub(crate) fn check_duration(duration: Span) -> Result<(), ApiError> {
-    match DURATIONS.contains(&duration.0) {
-        true => Ok(()),
-        false => Err(ApiError::invalid("duration", "want 1s to 365d")),
-    }
-}
+use crate::request::durations::check_duration;
+use crate::request::sender::Sender;
+use crate::store::carrier_record::{self, digest};
 
 /// Who sets an override, why, and until when.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

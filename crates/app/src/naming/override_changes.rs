@@ -14,14 +14,15 @@ use rollcall_node::{Node, NodeError, Turn};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
 use crate::naming::aspects::{Aspect, neutral};
-use crate::naming::error::NamingError;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::overrides::Overrides;
 use crate::naming::target::{Target, guarded};
-use crate::naming::{names, record_changes, rights};
-use crate::sender::Sender;
+use crate::naming::{record_changes, rights};
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::names;
+use crate::request::naming_error::NamingError;
+use crate::request::sender::Sender;
 
 /// Ends an override.
 ///

@@ -11,11 +11,11 @@ use rollcall_node::Node;
 use crate::application::Application;
 use crate::naming::aspects::Aspect;
 use crate::naming::filters::{IpFilter, ServiceFilter, is_among};
-use crate::naming::names;
 use crate::naming::notes::Note;
 use crate::naming::target::Target;
-use crate::sender::Sender;
-use crate::text_filter::TextFilter;
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::request::text_filter::TextFilter;
 
 /// One page of the overrides that the caller may see.
 ///
@@ -52,10 +52,10 @@ pub async fn list(
 }
 
 /// Reads overrides for one caller.
-pub(super) struct Overrides<'a> {
-    pub(super) node: &'a Node,
-    pub(super) sender: &'a Sender,
-    pub(super) now: Now,
+pub(crate) struct Overrides<'a> {
+    pub(crate) node: &'a Node,
+    pub(crate) sender: &'a Sender,
+    pub(crate) now: Now,
 }
 
 /// Namespace, group and name of a service; only the namespace for its guard. Sorts like [`OverrideKey`].
@@ -67,7 +67,7 @@ fn place_of(key: OverrideKey) -> Place {
 
 impl Overrides<'_> {
     /// The overrides of these services after a key, in order. Reads notes only as far as the iterator runs.
-    pub(super) fn all(
+    pub(crate) fn all(
         &self,
         services: &ServiceFilter,
         after: Option<&OverrideKey>,

@@ -15,7 +15,7 @@ use crate::application::Application;
 use crate::naming::error::RecordError;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::target::Target;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
 
 /// Refuses a namespace that nobody has created or uses, because its id is probably a typing mistake.
 pub(super) fn check_namespace(app: &Application, id: &str) -> Result<(), RecordError> {

@@ -8,8 +8,8 @@ use rollcall_node::request::WriteDone;
 use rollcall_node::{CorrelationId, HttpWrite, Node, NodeError, RowTarget, Turn};
 
 use crate::application::Application;
-use crate::persistent_instances;
-use crate::sender::Sender;
+use crate::naming::persistent_instances;
+use crate::request::sender::Sender;
 
 /// Longest wait for the answer to a write. Normally the node answers much sooner.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);

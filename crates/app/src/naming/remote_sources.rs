@@ -5,8 +5,8 @@ use rollcall_core::{RemoteNamespace, RowKey, ServiceKey};
 use rollcall_node::Node;
 use rollcall_settings::address::join;
 
-use crate::naming::names;
-use crate::site_polls::shown_state;
+use crate::request::names;
+use crate::sites::polls::shown_state;
 
 /// Largest number of quarantined addresses of a source that are named.
 const NAMED_MAX: usize = 10;

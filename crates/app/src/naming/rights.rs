@@ -5,9 +5,9 @@ use rollcall_api_types::{ApiError, ErrorCode, Name};
 use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{NodeError, Subject};
 
-use crate::naming::error::NamingError;
-use crate::naming::names;
-use crate::sender::Sender;
+use crate::request::names;
+use crate::request::naming_error::NamingError;
+use crate::request::sender::Sender;
 
 pub(super) fn check_write<'a>(sender: &Sender, subject: impl Into<Subject<'a>>) -> Result<(), ApiError> {
     let subject = subject.into();
@@ -51,6 +51,6 @@ pub(super) fn check_operator(sender: &Sender) -> Result<(), NamingError> {
 }
 
 /// True when a scope has all services and configurations, and the state of the cluster.
-pub(super) fn shows_all(scope: &Scope) -> bool {
+pub(crate) fn shows_all(scope: &Scope) -> bool {
     scope.shows(Subject::Cluster)
 }

@@ -50,7 +50,7 @@ pub(super) fn count(service: &Service) -> usize {
     hidden.len() + view.len()
 }
 
-pub(super) fn counts_of(rows: RowCounts) -> InstanceCounts {
+pub(crate) fn counts_of(rows: RowCounts) -> InstanceCounts {
     InstanceCounts {
         total: rows.total(),
         healthy: rows.healthy,

@@ -17,12 +17,13 @@ use tokio::time::Instant;
 
 use crate::application::Application;
 use crate::configs;
-use crate::member_questions::{Answers, Question, ask_all};
 use crate::naming::clients::{Client, ClientFilter, Clients};
 use crate::naming::filters::{IpFilter, ServiceFilter, is_among};
-use crate::naming::{names, rows, services};
-use crate::sender::Sender;
-use crate::text_filter::TextFilter;
+use crate::naming::{rows, services};
+use crate::request::member_questions::{Answers, Question, ask_all};
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::request::text_filter::TextFilter;
 
 /// Time after which the search in the registry ends.
 const SEARCH_TIME: Duration = Duration::from_secs(1);

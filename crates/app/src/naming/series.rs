@@ -9,7 +9,7 @@ use rollcall_core::Millis;
 use serde::{Deserialize, Serialize};
 
 /// Number of minutes that a node keeps.
-pub(super) const MINUTES: u16 = 24 * 60;
+pub(crate) const MINUTES: u16 = 24 * 60;
 
 const MINUTE: u64 = 60_000;
 
@@ -43,7 +43,7 @@ const SERIES: [(SeriesName, Kind); 13] = [
 
 /// The values of one minute, which counts from 1970.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Minute(u64, Vec<u32>);
+pub(crate) struct Minute(u64, Vec<u32>);
 
 /// The last 24 hours of this node.
 #[derive(Debug, Default)]
@@ -81,7 +81,7 @@ impl Series {
     }
 
     /// The newest `n_minutes`.
-    pub(super) fn newest(&self, n_minutes: u16) -> Vec<Minute> {
+    pub(crate) fn newest(&self, n_minutes: u16) -> Vec<Minute> {
         let samples = self.0.lock();
         samples
             .minutes
@@ -94,7 +94,7 @@ impl Series {
 }
 
 /// The series of the whole cluster for the last `n_minutes`, from the minutes of all members.
-pub(super) fn merge<'a>(
+pub(crate) fn merge<'a>(
     minutes: impl Iterator<Item = &'a Minute>,
     n_minutes: u16,
     wall: Millis,

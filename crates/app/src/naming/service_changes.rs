@@ -13,9 +13,10 @@ use rollcall_runtime::health_checks;
 use serde_json::json;
 
 use crate::application::Application;
-use crate::naming::error::{NamingError, no_service};
-use crate::naming::names;
+use crate::naming::error::no_service;
 use crate::naming::record_changes::{check_namespace, set_cluster};
+use crate::request::names;
+use crate::request::naming_error::NamingError;
 
 /// Creates a service.
 ///

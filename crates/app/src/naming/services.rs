@@ -16,17 +16,18 @@ use smol_str::SmolStr;
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::filter_values::FilterValues;
 use crate::naming::aspects::Aspect;
 use crate::naming::error::no_service;
 use crate::naming::filters::{ServiceFilter, is_among, just_after};
 use crate::naming::overrides::Overrides;
 use crate::naming::rights::shows_all;
+use crate::naming::rows;
 use crate::naming::target::Target;
-use crate::naming::{names, rows};
-use crate::sender::Sender;
-use crate::sorted_page::SortedPage;
-use crate::text_filter::TextFilter;
+use crate::request::filter_values::FilterValues;
+use crate::request::names;
+use crate::request::sender::Sender;
+use crate::request::sorted_page::SortedPage;
+use crate::request::text_filter::TextFilter;
 
 /// One page of the services that the caller may see.
 ///

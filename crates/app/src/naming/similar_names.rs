@@ -8,7 +8,7 @@ use rollcall_node::rights::Scope;
 use tokio::time::Instant;
 
 use crate::naming::filters::ServiceFilter;
-use crate::naming::names;
+use crate::request::names;
 
 /// Largest number of services that are named.
 const MOST: usize = 5;

@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
 use crate::naming::clients::{ClientFilter, Clients, identity};
 use crate::naming::filters::{ServiceFilter, is_among};
 use crate::naming::member_pages::{Part, merge};
-use crate::naming::names;
-use crate::sender::Sender;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::names;
+use crate::request::sender::Sender;
 
 /// Service, IP address, client, member and clusters.
 type Key = (Name, String, String, String, String);

@@ -7,7 +7,7 @@ use rollcall_core::{RowKey, ServiceKey};
 use rollcall_node::Subject;
 
 use crate::naming::aspects::Aspect;
-use crate::naming::names;
+use crate::request::names;
 
 /// What an override is about.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -20,7 +20,7 @@ use crate::naming::notes::Note;
 use crate::naming::override_changes::end_target;
 use crate::naming::target::Target;
 use crate::naming::{dismissal, followed_values};
-use crate::site_polls;
+use crate::sites::polls;
 
 /// Time between two looks at the notes with an end.
 const ROUND: Duration = Duration::from_millis(500);
@@ -55,7 +55,7 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 app.serving_time().sample(is_ready, app.executor().now().mono);
                 if is_ready {
                     end_overrides(app.executor(), round);
-                    site_polls::watch_import(&app);
+                    polls::watch_import(&app);
                 }
                 if round % EXPIRY_ROUNDS == 0 {
                     app.executor().with_node(|node, turn| {

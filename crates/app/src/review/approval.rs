@@ -12,9 +12,9 @@ use super::proposal_view::end_of;
 use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::request_error::RequestError;
-use crate::documents::proposal_details::StoredDetails;
 use crate::rollouts::start;
 use crate::rules::{rollout_rules, second_user};
+use crate::store::documents::proposal_details::StoredDetails;
 
 impl Proposals<'_> {
     /// Approves a proposal. Admission control has checked the right to write.

@@ -16,9 +16,9 @@ use smol_str::SmolStr;
 use super::proposals;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
-use crate::documents::Document;
-use crate::documents::proposal_details::StoredDetails;
 use crate::rules::administration as rules;
+use crate::store::documents::Document;
+use crate::store::documents::proposal_details::StoredDetails;
 
 /// The base of a restored proposal whose configuration has another content. No release has this version.
 const UNKNOWN_BASE: u64 = u64::MAX;

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use tracing::debug;
 
 use crate::application::Application;
-use crate::leadership::{Reads, while_leader};
+use crate::store::leadership::{Reads, while_leader};
 
 /// Time after which a proposal closes by itself.
 pub(super) const OPEN_TTL: Millis = Millis(14 * 86_400_000);

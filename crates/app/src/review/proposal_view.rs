@@ -18,8 +18,8 @@ use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::api_values::{key_of, name_of, namespace_id};
 use crate::configs::request_error::RequestError;
-use crate::documents::proposal_details::StoredDetails;
 use crate::rules::{plans, second_user};
+use crate::store::documents::proposal_details::StoredDetails;
 
 impl Proposals<'_> {
     /// A page of the proposals that the caller may read.

@@ -20,11 +20,11 @@ use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
-use crate::documents::Document;
-use crate::documents::proposal_details::StoredDetails;
+use crate::request::sender::Sender;
 use crate::rollouts::start::check_services;
 use crate::rules::rollout_rules;
-use crate::sender::Sender;
+use crate::store::documents::Document;
+use crate::store::documents::proposal_details::StoredDetails;
 
 /// Largest content of a proposal, in bytes.
 const CONTENT: usize = 1 << 20;

@@ -10,7 +10,7 @@ use rollcall_platform::metrics::counters;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
-use crate::store_map::StoreMap;
+use crate::store::store_map::StoreMap;
 
 counters! {
     struct Counts {

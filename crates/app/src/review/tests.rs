@@ -24,10 +24,10 @@ use super::proposals::{self, Proposals};
 use crate::application::{Application, FeatureSettings};
 use crate::configs::api_values::key_of;
 use crate::configs::request_error::RequestError;
-use crate::follow_store::follow;
+use crate::request::sender::Sender;
 use crate::rollouts::start::start;
 use crate::rules::administration as rules;
-use crate::sender::Sender;
+use crate::startup::follow_store;
 
 const ADDRESS: &str = "127.0.0.1:8848";
 const NEWER_PLAN: &str = r#"{"steps":["1"],"regions":["east"]}"#;
@@ -60,7 +60,7 @@ async fn application(dir: &TempDir) -> Application {
     let node = Node::new(NodeConfig::new(ADDRESS, &[ADDRESS], 1), 1, clock.now());
     let exec = Executor::new(Arc::new(node), clock, None);
     let app = Application::new(exec, store.clone(), None, None, FeatureSettings::default());
-    tokio::spawn(follow(app.clone(), store.changes(), oneshot::channel().0));
+    tokio::spawn(follow_store(app.clone(), store.changes(), oneshot::channel().0));
     let leading = async {
         while store.status().leader.is_none() || store.catch_up().await.is_err() {
             sleep(Duration::from_millis(20)).await;

@@ -16,9 +16,9 @@ use serde::Deserialize;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
-use crate::documents::decode;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
+use crate::store::documents::decode;
 
 /// The line for the gray release of a rollout.
 pub(crate) fn saved_rollout(

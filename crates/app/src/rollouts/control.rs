@@ -7,11 +7,11 @@ use rollcall_rollout::Survey;
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::request::sender::Sender;
 use crate::rollouts::state::clocks;
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::{status, transition};
 use crate::rules::rollout_rules;
-use crate::sender::Sender;
 
 /// Number of attempts to pause or abort a rollout that the leader changes at the same moment.
 const ATTEMPTS: usize = 3;

@@ -21,11 +21,11 @@ use tracing::debug;
 use crate::application::Application;
 use crate::events::convert;
 use crate::events::history::{self, EventSearch, MAX_EVENTS};
-use crate::leadership::{Reads, while_leader};
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::traces::TracesHere;
 use crate::rollouts::transition;
+use crate::store::leadership::{Reads, while_leader};
 
 /// Longest time between two decisions. New events bring one at once.
 const TICK: Duration = Duration::from_millis(50);

@@ -8,9 +8,9 @@ use rollcall_rollout::Rollout;
 use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::request_error::RequestError;
+use crate::request::sender::Sender;
 use crate::rollouts::start::{self, Repetition};
 use crate::rollouts::survey::{self, Probing};
-use crate::sender::Sender;
 
 /// What a plan would do now, whatever the content is.
 ///

@@ -17,14 +17,14 @@ use crate::configs::api_values::{author_of, key_of, name_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
-use crate::documents::Document;
+use crate::request::sender::Sender;
 use crate::rollouts::limits::OpenRollouts;
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::{status, transition};
 use crate::rules::plans::default_plan;
 use crate::rules::rollout_rules;
-use crate::sender::Sender;
+use crate::store::documents::Document;
 
 /// Largest number of added keys that are named.
 const MAX_ADDED_KEYS: usize = 10;

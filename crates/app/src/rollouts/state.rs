@@ -22,8 +22,8 @@ use rollcall_settings::webhooks::WebhookSettings;
 use tracing::warn;
 
 use crate::configs::rollout_releases::RolloutReleases;
-use crate::documents::decode;
-use crate::store_map::StoreMap;
+use crate::store::documents::decode;
+use crate::store::store_map::StoreMap;
 
 /// Largest number of health paths that a node asks at a time.
 pub(super) const MAX_PROBES: u32 = 256;

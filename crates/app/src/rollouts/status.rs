@@ -19,10 +19,10 @@ use serde::{Deserialize, Serialize};
 use crate::application::Application;
 use crate::configs::api_values::{key_of, name_of};
 use crate::configs::request_error::RequestError;
-use crate::member_questions::{Question, ask_one};
-use crate::naming::names::known_key;
+use crate::request::member_questions::{Question, ask_one};
+use crate::request::names::known_key;
+use crate::request::sender::Sender;
 use crate::rollouts::state::{StoredRollout, clocks};
-use crate::sender::Sender;
 
 /// Asks the leader what it sees of the rollout of a configuration.
 #[derive(Debug, Serialize, Deserialize)]

@@ -16,9 +16,9 @@ use smol_str::SmolStr;
 
 use crate::application::Application;
 use crate::configs::listeners::{self, Listening};
-use crate::member_questions::{Question, ask_all};
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::sender::Sender;
 use crate::rollouts::state::MAX_PROBES;
-use crate::sender::Sender;
 
 /// Largest number of addresses in a question. With more, members tell of all their publishers.
 const MAX_ASKED: usize = 300;

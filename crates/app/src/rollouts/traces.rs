@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
+use crate::request::member_questions::{Question, ask_all};
 use crate::rollouts::survey::cluster;
 
 /// The fields of a [`TraceCursor`].

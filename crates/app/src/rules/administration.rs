@@ -22,9 +22,9 @@ use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
-use crate::documents::Document;
-use crate::documents::plans::StoredPlan;
-use crate::sender::Sender;
+use crate::request::sender::Sender;
+use crate::store::documents::Document;
+use crate::store::documents::plans::StoredPlan;
 
 /// Largest number of exempt roles of a rule.
 const EXEMPT_ROLES: usize = 20;

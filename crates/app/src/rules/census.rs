@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::application::Application;
 use crate::configs::listener_census::ListenerCensus;
 use crate::configs::listeners;
-use crate::member_questions::{Question, ask_all};
-use crate::sender::Sender;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::sender::Sender;
 
 /// Time in which the clients of a member that was down have come back.
 const SETTLING_TIME: Millis = Millis::secs(60);

@@ -10,7 +10,7 @@ use rollcall_domain::configs::draft::store_key;
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::documents::plans::StoredPlan;
+use crate::store::documents::plans::StoredPlan;
 
 /// The defaults for a rollout of a configuration.
 pub(crate) fn default_plan(app: &Application, key: &ConfigurationKey) -> Result<RolloutPlan, StoreError> {

@@ -23,9 +23,9 @@ use crate::configs::api_values::{author_of, key_of, name_of, namespace_id};
 use crate::configs::delivery_warnings::MAX_NAMED_LISTENERS;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::{Refusal, listeners};
-use crate::member_questions::{Question, ask_others};
-use crate::sender::Sender;
-use crate::vault::{All, KnownVersion, Secrets};
+use crate::request::member_questions::{Question, ask_others};
+use crate::request::sender::Sender;
+use crate::store::vault::{All, KnownVersion, Secrets};
 
 /// Times that a new version takes the next number, because another one has come first.
 const MAX_ATTEMPTS: usize = 8;

@@ -7,7 +7,7 @@ use rollcall_domain::secrets::SecretError;
 
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::vault::Secrets;
+use crate::store::vault::Secrets;
 
 /// Checks a line. Returns what to write; `None` when this cluster has the same value.
 pub(crate) fn restorable_secret(

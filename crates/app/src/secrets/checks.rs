@@ -17,7 +17,7 @@ use rollcall_domain::secrets::{
 use rollcall_runtime::executor::Executor;
 
 use crate::configs::{Configurations, Refusal};
-use crate::vault::Secrets;
+use crate::store::vault::Secrets;
 
 /// Refuses a configuration that cannot have secrets.
 pub(super) fn check_fit(key: &ConfigurationKey, attributes: &Attributes) -> Result<(), SecretError> {

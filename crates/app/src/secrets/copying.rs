@@ -10,8 +10,8 @@ use super::administration::{add, check_takes, shared_key};
 use crate::application::Application;
 use crate::configs::Refusal;
 use crate::configs::api_values::key_of;
-use crate::sender::Sender;
-use crate::vault::{KnownVersion, Secrets};
+use crate::request::sender::Sender;
+use crate::store::vault::{KnownVersion, Secrets};
 
 /// Copies each version that has a value, and that the target lacks. Checks all of them before it writes one.
 ///

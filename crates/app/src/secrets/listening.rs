@@ -9,7 +9,7 @@ use rollcall_node::rights::Identity;
 
 use crate::application::Application;
 use crate::configs::Configurations;
-use crate::vault::Secrets;
+use crate::store::vault::Secrets;
 
 /// Stands for an MD5 that fits no present release.
 const UNKNOWN_MD5: [u8; 16] = [0; 16];

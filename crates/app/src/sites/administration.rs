@@ -10,9 +10,9 @@ use smol_str::SmolStr;
 use super::{checks, report};
 use crate::application::Application;
 use crate::audit::Changed;
-use crate::sender::Sender;
-use crate::site_polls;
-use crate::store_errors::write_failure;
+use crate::request::sender::Sender;
+use crate::sites::polls;
+use crate::store::errors::write_failure;
 
 /// A site that was set.
 pub struct StoredSite {
@@ -42,7 +42,7 @@ pub async fn set(
             )
         })?,
         revision: 0,
-        urls: checks::distinct(&body.urls, site_polls::check_url)?,
+        urls: checks::distinct(&body.urls, polls::check_url)?,
         namespaces: checks::distinct(&body.namespaces, checks::namespace)?,
         token: body.token.as_deref().map(|token| token.trim().to_owned()),
         ca: body.ca.as_deref().map(only_certificates),
@@ -50,7 +50,7 @@ pub async fn set(
     checks::check_open_access(body, app.executor().node().rights().login())?;
     app.store().catch_up().await.map_err(ApiError::unavailable)?;
     app.store().check_level(LEVEL).map_err(ApiError::unavailable)?;
-    let failed_urls = Box::pin(site_polls::probe(app, &site)).await?;
+    let failed_urls = Box::pin(polls::probe(app, &site)).await?;
     let former = app.site_rows().get(&SmolStr::new(name));
     site.revision = write(app, name, Command::Set(name.into(), Box::new(site.clone()))).await?;
     let polls = report::first_polls(app, sender, name, &site).await;

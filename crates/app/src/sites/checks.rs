@@ -6,7 +6,7 @@ use rollcall_core::limits::clipped;
 use rollcall_node::Login;
 use smol_str::SmolStr;
 
-use crate::naming::names;
+use crate::request::names;
 
 /// Largest number of URLs of a site.
 const MAX_URLS: usize = 16;

@@ -12,9 +12,10 @@ use rollcall_node::{Node, Subject};
 
 use super::report::{SitesHere, older_readers};
 use crate::application::Application;
-use crate::member_questions::ask_all;
-use crate::naming::{names, notes};
-use crate::sender::Sender;
+use crate::request::durations::check_duration;
+use crate::request::member_questions::ask_all;
+use crate::request::names;
+use crate::request::sender::Sender;
 
 /// The level of the members that apply drains. The store knows it also of those that are down.
 const LEVEL: u8 = 10;
@@ -59,7 +60,7 @@ pub async fn set_drain(
 ) -> Result<DrainReport, ApiError> {
     let exec = app.executor();
     let namespace = known_namespace(app, query)?;
-    notes::check_duration(body.duration)?;
+    check_duration(body.duration)?;
     app.store().check_level(LEVEL).or_else(|error| match error {
         StoreError::Off => Ok(()), // Such a node has no rules, but may have readers.
         error => Err(ApiError::unavailable(error)),

@@ -14,8 +14,8 @@ use smol_str::SmolStr;
 use tokio::time::{Instant, sleep};
 
 use crate::application::Application;
-use crate::member_questions::{Answers, Question, ask_all};
-use crate::sender::Sender;
+use crate::request::member_questions::{Answers, Question, ask_all};
+use crate::request::sender::Sender;
 
 /// Longest wait for the first polls of a site that was set.
 const FIRST_POLLS: Duration = Duration::from_secs(10);

@@ -22,8 +22,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::application::Application;
 use crate::audit::Changed;
-use crate::documents::{Document, decode};
-use crate::store_errors::write_failure;
+use crate::store::documents::{Document, decode};
+use crate::store::errors::write_failure;
 use crate::webhooks::state::{Webhooks, definition_of};
 use crate::webhooks::{collect, deliver, warnings};
 

@@ -20,8 +20,8 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use crate::application::Application;
-use crate::documents::decode;
-use crate::leadership::{Reads, while_leader};
+use crate::store::documents::decode;
+use crate::store::leadership::{Reads, while_leader};
 use crate::webhooks::state::definition_of;
 use crate::webhooks::{config_events, subject_events};
 

@@ -16,7 +16,7 @@ use smol_str::SmolStr;
 use tracing::warn;
 
 use crate::application::Application;
-use crate::documents::decode;
+use crate::store::documents::decode;
 
 /// Largest number of entries in one write.
 const BATCH: usize = 100;

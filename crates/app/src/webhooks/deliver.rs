@@ -24,9 +24,9 @@ use tokio::time::{sleep, timeout};
 use tracing::{debug, info, warn};
 
 use crate::application::Application;
-use crate::documents::decode;
-use crate::leader_wait::RETRY_INTERVAL;
-use crate::leadership::{Reads, led_term, while_leader};
+use crate::store::documents::decode;
+use crate::store::leader_wait::RETRY_INTERVAL;
+use crate::store::leadership::{Reads, led_term, while_leader};
 use crate::webhooks::state::definition_of;
 
 /// Starts the tasks of the webhooks for which something is due, whenever this node leads.

@@ -17,7 +17,7 @@ use rollcall_webhooks::definition::Definition;
 use rollcall_webhooks::refusals::Refusals;
 use tokio::sync::{Notify, Semaphore};
 
-use crate::documents::decode;
+use crate::store::documents::decode;
 
 /// Largest number of tests of webhooks that a node sends at a time.
 const MAX_TESTS: usize = 8;

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use crate::application::Application;
 use crate::configs::api_values::name_of;
 use crate::configs::fetches::Fetch;
-use crate::member_questions::{Question, ask_all};
-use crate::sender::Sender;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::sender::Sender;
 
 /// Milliseconds before a failure in which a fetch may be its reason.
 const WINDOW: u64 = 300_000;

@@ -13,7 +13,7 @@ use rollcall_core::registry::{Publisher, RowDetails};
 use rollcall_core::{Registry, RowKey};
 
 use crate::events::convert;
-use crate::naming::names;
+use crate::request::names;
 
 /// Largest number of events of one instance.
 pub(super) const EVENTS_EACH: usize = 20;

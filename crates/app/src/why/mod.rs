@@ -24,8 +24,9 @@ use crate::application::Application;
 use crate::cluster::nodes;
 use crate::events::convert;
 use crate::events::history::{self, ClusterHistory, EventSearch, MAX_EVENTS};
-use crate::naming::{borrowed, instances, names, similar_names, subscribers};
-use crate::sender::Sender;
+use crate::naming::{borrowed, instances, similar_names, subscribers};
+use crate::request::names;
+use crate::request::sender::Sender;
 
 /// Largest number of refusals in a response.
 const MAX_REFUSALS: usize = 20;

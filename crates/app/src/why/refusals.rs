@@ -8,8 +8,8 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
-use crate::sender::Sender;
+use crate::request::member_questions::{Question, ask_all};
+use crate::request::sender::Sender;
 
 /// The refusals of all members that respond, the newest first.
 pub(super) async fn of_all_members(

@@ -12,7 +12,8 @@ use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
 
-use crate::naming::{borrowed, dubbo, lending, names};
+use crate::naming::{borrowed, dubbo, lending};
+use crate::request::names;
 
 /// Largest number of clusters that are named.
 const MAX_CLUSTERS: usize = 20;

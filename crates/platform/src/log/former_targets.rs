@@ -1,4 +1,4 @@
-//! Keeps filters of the log working that name `rollcall_server`, `rollcall_app` or those of their modules that are now crates.
+//! Keeps filters of the log working that name `rollcall_server`, `rollcall_app` or modules that have moved since.
 
 /// The target that stands for the whole program, without `core`, `distro`, `node`, `consensus` and `client`.
 pub(crate) const PROGRAM: &str = "rollcall_server";
@@ -30,7 +30,7 @@ const MOVED: [(&str, &str); 30] = [
     ("disk::operator_token", "rollcall_settings::operator_token"),
     ("disk::private_files", "rollcall_platform::files::private_files"),
     ("executor", "rollcall_runtime::executor"),
-    ("follow_store", "rollcall_app::follow_store"),
+    ("follow_store", "rollcall_app::startup::follow_store"),
     ("grpc", "rollcall_api::grpc"),
     ("http", "rollcall_api::http"),
     ("http::configuration", "rollcall_api::http::configs"),
@@ -51,7 +51,7 @@ const MOVED: [(&str, &str); 30] = [
     ("peer::outbound_links", "rollcall_peer::link::outbound"),
     ("peer::own_address", "rollcall_peer::discovery::own_address"),
     ("peer::serve", "rollcall_peer::port::serve"),
-    ("persistent", "rollcall_app::persistent_instances"),
+    ("persistent", "rollcall_app::naming::persistent_instances"),
     ("replicated_store", "rollcall_peer::raft::replicated_store"),
     ("sockets", "rollcall_net::sockets"),
     ("task_wait", "rollcall_runtime::task_wait"),
@@ -63,9 +63,19 @@ const MOVED: [(&str, &str); 30] = [
 ];
 
 /// The same for `rollcall_app`.
-const MOVED_FROM_APP: [(&str, &str); 2] = [
+const MOVED_FROM_APP: [(&str, &str); 9] = [
     ("bridge", "rollcall_bridge"),
+    ("follow_store", "rollcall_app::startup::follow_store"),
+    ("history_eviction", "rollcall_app::configs::history_eviction"),
+    ("member_questions", "rollcall_app::request::member_questions"),
     ("mirror", "rollcall_bridge::mirror"),
+    ("operator_retention", "rollcall_app::startup::operator_retention"),
+    (
+        "persistent_instances",
+        "rollcall_app::naming::persistent_instances",
+    ),
+    ("site_polls", "rollcall_app::sites::polls"),
+    ("store_gate", "rollcall_app::startup::store_gate"),
 ];
 
 /// Adds the present targets of each directive that names a former one. Directives with present names count more.
@@ -92,10 +102,10 @@ fn present(former: &str) -> Vec<String> {
         "rollcall_app" => &MOVED_FROM_APP,
         _ => return Vec::new(),
     };
-    // A directive covers all targets that begin with its text.
+    // A directive covers all targets that begin with its text. Naming those again would overrule a directive for their folder.
     let covered = moved
         .iter()
-        .filter(|(from, _)| from.starts_with(module))
+        .filter(|(from, to)| from.starts_with(module) && !to.starts_with(former))
         .map(|(_, to)| (*to).to_owned());
     let inside = moved.iter().rev().find_map(|(from, to)| {
         Some(format!(
@@ -160,6 +170,16 @@ mod tests {
                 "info,rollcall_app::mirror::link=debug",
                 "rollcall_bridge::mirror::link",
                 "rollcall_bridge::link",
+            ),
+            (
+                "info,rollcall_app::site_polls::polling=debug",
+                "rollcall_app::sites::polls::polling",
+                "rollcall_app::sites::polls::files",
+            ),
+            (
+                "rollcall_app=debug,rollcall_app::startup=warn",
+                "rollcall_app::request::member_questions",
+                "rollcall_app::startup::store_gate",
             ),
         ] {
             assert!(shows(filter, shown) && !shows(filter, hidden), "{filter}");

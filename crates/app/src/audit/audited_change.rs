@@ -1,0 +1,59 @@
+//! Serves a change of any API, and writes its entry in the audit log.
+
+use std::cell::Cell;
+use std::pin::pin;
+
+use rollcall_node::rights::Denial;
+
+use crate::application::Application;
+use crate::audit::{Entry, Target, Verdict};
+
+/// How a change has failed. The text of a failure may repeat a part of a configuration, so the log does not get it.
+pub struct ChangeFailure {
+    /// The reason, if the caller lacks credentials or a permission.
+    pub denial: Option<Denial>,
+    /// True when the caller may not make this change, for example because of a rule.
+    pub is_forbidden: bool,
+    /// The status or the error code of the response.
+    pub status: String,
+}
+
+tokio::task_local! {
+    static HAS_FORBIDDEN_ITEM: Cell<bool>;
+}
+
+/// Notes that an item of the change that this task serves is forbidden. An import reports that in a successful response.
+pub(crate) fn note_forbidden_item() {
+    let _ = HAS_FORBIDDEN_ITEM.try_with(|has| has.set(true));
+}
+
+/// Waits for `work`, and writes `entry` with what has changed of the `targets`. `outcome` adds the notes of the handler to
+/// the entry, and returns its failure. The entry is written also when the caller goes away.
+pub async fn run_change<T>(
+    app: &Application,
+    entry: Entry,
+    targets: Vec<Target>,
+    work: impl Future<Output = T>,
+    outcome: impl FnOnce(&T, &mut Entry) -> Option<ChangeFailure>,
+) -> T {
+    let mut begun = app.audit().begin(entry);
+    let (node, table) = (app.executor().node(), app.configurations().table());
+    let mut work = pin!(HAS_FORBIDDEN_ITEM.scope(Cell::new(false), work));
+    let (result, changed) = Target::around(targets, node, table, work.as_mut()).await;
+    let failed = outcome(&result, &mut begun.entry);
+    begun.entry.changes.extend(changed);
+    let is_forbidden = work.take_value().is_some_and(Cell::into_inner)
+        || failed.as_ref().is_some_and(|failed| failed.is_forbidden);
+    let verdict;
+    (verdict, begun.entry.reason) = match failed {
+        Some(ChangeFailure {
+            denial: Some(denial), ..
+        }) => (Verdict::Refused, denial.name().to_owned()),
+        // What has changed something stays among the changes, which refusals cannot push out.
+        _ if is_forbidden && begun.entry.changes.is_empty() => (Verdict::Refused, "forbidden".to_owned()),
+        Some(ChangeFailure { status, .. }) => (Verdict::Failed, status),
+        None => (Verdict::Done, String::new()),
+    };
+    begun.end(verdict).await;
+    result
+}

@@ -1,0 +1,104 @@
+//! Changes of namespaces with the rules of the native API. Unlike Nacos, it refuses an unknown namespace, and the removal of
+//! one that is in use.
+
+use rollcall_api_types::administration::{Namespace, NamespaceTexts};
+use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
+use rollcall_core::limits;
+use rollcall_node::NodeError;
+
+use crate::namespaces::{NamespaceError, Namespaces, RemovalError};
+use crate::request::naming_error::NamingError;
+use crate::request::sender::Sender;
+
+/// Creates a namespace, with a new id if `id` is blank. Returns the id.
+///
+/// # Errors
+/// A text breaks a rule, or the id is taken.
+pub fn create(all: &Namespaces<'_>, id: Option<&str>, texts: &NamespaceTexts) -> Result<String, NamingError> {
+    let id = id.map(str::trim).filter(|id| !id.is_empty());
+    limits::check_namespace(id.unwrap_or_default()).map_err(NodeError::Param)?;
+    check(texts)?;
+    let name = texts.name.as_deref().or(id);
+    let name = name.ok_or_else(|| ApiError::invalid("name", "a namespace without an id needs it"))?;
+    match all.create(id, name, texts.description.as_deref().unwrap_or_default()) {
+        Ok(id) => {
+            mark(all, &id, texts.production)?;
+            Ok(id.into())
+        }
+        Err(error @ NamespaceError::Exists(_)) => Err(ApiError::conflict(error).at("namespace").into()),
+        Err(NamespaceError::Random(error)) => Err(ApiError::new(ErrorCode::Internal, error).into()),
+        Err(NamespaceError::Node(error)) => Err(error.into()),
+    }
+}
+
+/// Changes what is given.
+///
+/// # Errors
+/// A text breaks a rule, or the namespace is unknown. The default one has only the mark.
+pub fn update(
+    all: &Namespaces<'_>,
+    sender: &Sender,
+    id: &str,
+    texts: NamespaceTexts,
+) -> Result<(), NamingError> {
+    check(&texts)?;
+    let is_only_mark = texts.production.is_some() && texts.name.is_none() && texts.description.is_none();
+    if is_only_mark {
+        find(all, sender, id)?;
+    } else {
+        let present = find_changeable(all, sender, id)?;
+        let name = texts.name.unwrap_or(present.name);
+        all.update(id, &name, &texts.description.unwrap_or(present.description))?;
+    }
+    Ok(mark(all, id, texts.production)?)
+}
+
+fn mark(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), NodeError> {
+    production.map_or(Ok(()), |is_production| all.mark(id, is_production))
+}
+
+/// Removes a namespace.
+///
+/// # Errors
+/// The namespace is unknown, in use, or the default one.
+pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), NamingError> {
+    let present = find_changeable(all, sender, id)?;
+    match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
+        (0, 0) => all.remove(id).map_err(|error| match error {
+            RemovalError::InFallback(..) | RemovalError::HasSecrets(..) => ApiError::conflict(error).into(),
+            RemovalError::Node(error) => error.into(),
+        }),
+        (services, configurations) => Err(ApiError::conflict(format_args!(
+            "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
+        ))
+        .into()),
+    }
+}
+
+/// One namespace, as `sender` sees it.
+///
+/// # Errors
+/// There is none with this id.
+pub fn find(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
+    let found = all.shown(sender).into_iter().find(|namespace| namespace.id == id);
+    found.ok_or_else(|| ApiError::not_found(format_args!("there is no namespace with the id {id:?}")))
+}
+
+fn find_changeable(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
+    match id {
+        DEFAULT_NAMESPACE => Err(ApiError::invalid(
+            "namespace",
+            "the default namespace cannot be changed",
+        )),
+        id => find(all, sender, id),
+    }
+}
+
+fn check(texts: &NamespaceTexts) -> Result<(), NamingError> {
+    if texts.name.as_ref().is_some_and(|name| name.trim().is_empty()) {
+        return Err(ApiError::invalid("name", "it must not be blank").into());
+    }
+    let checked = limits::check_namespace_name(texts.name.as_deref().unwrap_or_default())
+        .and_then(|()| limits::check_namespace_desc(texts.description.as_deref().unwrap_or_default()));
+    Ok(checked.map_err(NodeError::Param)?)
+}

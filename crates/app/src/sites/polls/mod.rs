@@ -1,0 +1,17 @@
+//! The I/O of the polls between sites, at both ends. `rollcall_sites` makes the decisions.
+
+mod files;
+mod polling;
+mod probing;
+mod requests;
+mod responses;
+mod source;
+pub(crate) mod state;
+mod vouching;
+
+pub use files::{save_lists, save_lists_in};
+pub(crate) use polling::follow_rows;
+pub(crate) use probing::{check_url, probe};
+pub use responses::{Accepted, EncodedLists, respond_to_poll};
+pub(crate) use source::shown_state;
+pub(crate) use vouching::watch_import;

@@ -1,0 +1,78 @@
+//! The table of the questions that this member answers. See `request/member_questions.rs`.
+
+use futures_util::future::BoxFuture;
+use rollcall_peer::Peers;
+
+use crate::application::Application;
+use crate::cluster;
+use crate::events::history::EventSearch;
+use crate::naming;
+use crate::request::member_questions::{Question, answer};
+use crate::status;
+use crate::why::refusals::RefusalsHere;
+
+/// The name of a question, and the function that answers its argument.
+pub type QuestionRow = (
+    &'static str,
+    fn(Application, String) -> BoxFuture<'static, Option<Vec<u8>>>,
+);
+
+/// The row of a question.
+pub const fn question_row<Q: Question>() -> QuestionRow {
+    (Q::NAME, answer::<Q>)
+}
+
+const QUESTIONS: &[QuestionRow] = &[
+    // Services, instances and clients.
+    question_row::<naming::busiest::BusiestHere>(),
+    question_row::<naming::clients::ClientsHere>(),
+    question_row::<naming::graph::GraphHere>(),
+    question_row::<naming::dismissal::IsLost>(),
+    question_row::<naming::override_changes::ReleaseList>(),
+    question_row::<status::overview::OverviewHere>(),
+    question_row::<naming::search::Wanted>(),
+    question_row::<naming::subscribers::SubscribersHere>(),
+    question_row::<crate::startup::operator_retention::HeldSince>(),
+    question_row::<crate::sites::report::SitesHere>(),
+    // Events.
+    question_row::<EventSearch>(),
+    question_row::<RefusalsHere>(),
+    question_row::<crate::why::fetched::FetchesHere>(),
+    // Configurations.
+    question_row::<crate::configs::listeners::ListenersQuestion>(),
+    question_row::<crate::rules::census::ServedFor>(),
+    question_row::<crate::secrets::administration::KeyIds>(),
+    question_row::<crate::rollouts::status::ProgressQuestion>(),
+    question_row::<crate::rollouts::survey::PublishersHere>(),
+    question_row::<crate::rollouts::traces::TracesHere>(),
+    // The cluster and its administration.
+    question_row::<cluster::access_logs::AccessLogHere>(),
+    question_row::<cluster::audit_logs::Entries>(),
+    question_row::<cluster::clients::Move>(),
+    question_row::<status::health::Echo>(),
+    question_row::<status::health::Report>(),
+    question_row::<cluster::nodes::Repairs>(),
+    question_row::<cluster::process::LogLevels>(),
+    question_row::<cluster::process::Settings>(),
+    question_row::<cluster::store::StoreView>(),
+];
+
+/// The questions that do not wait behind clients: without their answers, `status` would blame the network.
+const WITH_PRIORITY: [&str; 2] = [status::health::Echo::NAME, status::health::Report::NAME];
+
+/// Answers the questions of other members from now on, also `further` ones of the crates above.
+pub fn answer_questions(app: &Application, peers: &Peers, further: &'static [QuestionRow]) {
+    let app = app.clone();
+    peers.answer_typed_questions_with(move |query| {
+        let (name, argument) = query.split_once('=').unwrap_or_default();
+        let Some((_, answer)) = QUESTIONS.iter().chain(further).find(|(known, _)| *known == name) else {
+            return Box::pin(async { None });
+        };
+        let answering = answer(app.clone(), argument.to_owned());
+        if WITH_PRIORITY.contains(&name) {
+            return answering;
+        }
+        let tasks = app.executor().priority_tasks();
+        Box::pin(async move { tasks.run_on_workers(answering).await.flatten() })
+    });
+}

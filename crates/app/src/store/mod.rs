@@ -1,0 +1,21 @@
+//! How features keep their data in the replicated store and in operator data.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `store_map`, `vault` | this member's copy of a table; its copy of the secrets, decrypted |
+//! | `documents`, `fallback_values` | the stored forms of plans, proposals, webhooks and fallback rules |
+//! | `carrier_record` | a text in operator data, which needs no quorum |
+//! | `leadership`, `leader_wait` | runs work at the leader only; how long a starting node waits for one |
+//! | `errors` | a failed write as an error of the native API |
+
+pub(crate) mod carrier_record;
+pub(crate) mod documents;
+pub(crate) mod errors;
+pub(crate) mod fallback_values;
+pub(crate) mod leader_wait;
+pub(crate) mod leadership;
+pub(crate) mod store_map;
+pub(crate) mod vault;
+
+pub use errors::write_failure;
+pub use leadership::{Reads, while_leader};
