@@ -76,8 +76,8 @@ pub(crate) mod top_level {
 
         use crate::application::Application;
         use crate::request::Sender;
+        use crate::sites::{Accepted, respond_to_poll};
 
-        pub use crate::sites::{Accepted, respond_to_poll as respond_with};
         pub use crate::sites::{save_lists as save, save_lists_in as save_in};
 
         pub async fn respond(
@@ -86,7 +86,7 @@ pub(crate) mod top_level {
             namespace: &str,
             request: &ListsRequest,
         ) -> Result<String, ApiError> {
-            let lists = respond_with(app, caller, namespace, request, Accepted::default()).await?;
+            let lists = respond_to_poll(app, caller, namespace, request, Accepted::default()).await?;
             Ok(String::from_utf8_lossy(&lists.body).into_owned())
         }
     }

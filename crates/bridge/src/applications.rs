@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::bridge::BridgeApplication;
 use rollcall_app::application::Application;
-use rollcall_app::member_questions::Question;
+use rollcall_app::request::Question;
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};

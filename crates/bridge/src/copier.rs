@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rollcall_app::leadership::{Reads, while_leader};
+use rollcall_app::store::{Reads, while_leader};
 use rollcall_core::ConfigurationKey;
 use rollcall_migration::for_each;
 use rollcall_platform::supervision::SUPERVISOR;

@@ -7,8 +7,8 @@ use rollcall_api_types::bridge::{
     BridgeFindingKind as Kind, BridgeFinished, BridgePruned, BridgeStatus, BridgeVerdict,
 };
 use rollcall_app::application::Application;
-use rollcall_app::persistent_instances;
-use rollcall_app::sender::Sender;
+use rollcall_app::naming::persistent_instances;
+use rollcall_app::request::Sender;
 use rollcall_consensus::parts::bridge::Command;
 use rollcall_core::registry::RecordKey;
 use rollcall_migration::{Difference, Presence, Subject, Value};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use rollcall_app::application::Application;
 use rollcall_app::bridge::{BridgeHealth, NacosBridge};
-use rollcall_app::member_answers::{Row, row};
+use rollcall_app::startup::{QuestionRow, question_row};
 use rollcall_consensus::parts::bridge::State;
 use rollcall_core::{Instance, Registry, RowKey, ServiceKey};
 use rollcall_node::NodeError;
@@ -18,12 +18,12 @@ use crate::mirror::{self, members, pass_through};
 use crate::state::Bridging;
 
 /// The questions of other members that the bridge answers.
-pub const QUESTIONS: &[Row] = &[
-    row::<MovedClients>(),
-    row::<members::Awaited>(),
-    row::<members::HasExported>(),
-    row::<members::MirrorReport>(),
-    row::<members::Settle>(),
+pub const QUESTIONS: &[QuestionRow] = &[
+    question_row::<MovedClients>(),
+    question_row::<members::Awaited>(),
+    question_row::<members::HasExported>(),
+    question_row::<members::MirrorReport>(),
+    question_row::<members::Settle>(),
 ];
 
 /// Gives `app` a bridge and its metrics. Call this once, before the store is followed.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rollcall_app::persistent_instances;
+use rollcall_app::naming::persistent_instances;
 use rollcall_consensus::parts::users::{Provider, Row};
 use rollcall_consensus::parts::{bridge_marks, instances};
 use rollcall_core::registry::{RecordKey, RowOp};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rollcall_api_types::bridge::{self as api, BridgeStatus};
 use rollcall_api_types::{ApiError, Time};
-use rollcall_app::store_errors::write_failure;
+use rollcall_app::store::write_failure;
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, Source, State};
 use rollcall_migration::Nacos;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use rollcall_api_types::bridge::{BridgeFindingKind as Kind, BridgeService, BridgeState, BridgeStatus};
 use rollcall_api_types::{ApiError, ColdSort, Name, Time};
 use rollcall_app::application::Application;
-use rollcall_app::member_questions::ask_all;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
+use rollcall_app::request::ask_all;
 use rollcall_core::ServiceKey;
 use tokio::time::Instant;
 

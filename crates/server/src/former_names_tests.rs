@@ -1,4 +1,4 @@
-//! Renamed items of the library crates still compile under the names and paths of release 0.4.0.
+//! Renamed items of the library crates still compile under the names and paths of earlier releases.
 
 use std::any::type_name;
 
@@ -48,9 +48,51 @@ fn former_names_lead_to_the_renamed_items() {
     let _ = [Switches::heeded, Switches::effective];
     let _ = [Executor::set_copy, Executor::set_disk_snapshot];
     let _ = [Executor::copy, Executor::disk_snapshot];
-    let _ = rollcall_app::site_polls::respond;
-    let _ = rollcall_outbound::site_client::SiteClient::post;
     let _ = |engine: &Engine| -> Vec<disk_format::CopyPart> {
         engine.copy_all().chain(engine.copy_services(&[])).collect()
     };
+}
+
+#[test]
+fn the_modules_of_app_keep_the_paths_of_0_6_0() {
+    use rollcall_app as app;
+
+    assert_same::<app::audited_change::ChangeFailure, app::audit::ChangeFailure>();
+    assert_same::<app::cluster::health::Survey, app::status::Survey>();
+    assert_same::<app::leadership::Reads, app::store::Reads>();
+    assert_same::<app::member_answers::Row, app::startup::QuestionRow>();
+    assert_same::<app::member_questions::Answers<()>, app::request::Answers<()>>();
+    assert_same::<app::naming::error::NamingError, app::request::NamingError>();
+    assert_same::<app::scans::Scans, app::request::Scans>();
+    assert_same::<app::sender::Sender, app::request::Sender>();
+
+    fn ask<Q: app::member_questions::Question>() {
+        let _ = app::member_answers::row::<Q>;
+        let _ = app::member_questions::ask_all::<Q>;
+        let _ = app::member_questions::ask_one::<Q>;
+        let _ = app::member_questions::ask_others::<Q>;
+    }
+    ask::<app::cluster::clients::Move>();
+    let _ = |application, entry| app::audited_change::run(application, entry, vec![], async {}, |_, _| None);
+    let _ = |application, entry| {
+        app::audited_change::serve(application, entry, vec![], async {}, |_, _| {
+            None::<app::audited_change::Failed>
+        })
+    };
+    let _ = [app::capacity::run, app::status::measure_capacity];
+    let _ = [app::history_eviction::run, app::configs::evict_history];
+    let _ = [app::follow_store::follow, app::startup::follow_store];
+    let _ = [app::member_answers::serve, app::startup::answer_questions];
+    let _ = [app::operator_retention::run, app::startup::retain_operator_data];
+    let _ = [app::store_digests::all, app::cluster::store_digests];
+    let _ = [app::store_errors::write_failure, app::store::write_failure];
+    let _ = [app::site_polls::save_in, app::sites::save_lists_in];
+    let _ = (app::site_polls::respond, app::site_polls::save);
+    let _ = (app::cluster::clients::drain, app::cluster::clients::end_drain);
+    let _ = (app::cluster::health::survey, app::naming::overview::get);
+    let _ = (
+        app::namespace_changes::create,
+        app::persistent_instances::register,
+    );
+    let _ = (app::leadership::while_leader, app::scans::PAGE_TIME);
 }

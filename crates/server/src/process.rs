@@ -8,11 +8,9 @@ use rollcall_api::grpc_or_http::{ClientApp, ClientLimits};
 use rollcall_api::http::app::{HttpApp, HttpSettings};
 use rollcall_api::http::request::cors_and_csrf::BrowserRules;
 use rollcall_app::application::{self, Application, FeatureSettings};
-use rollcall_app::follow_store;
-use rollcall_app::member_answers;
 use rollcall_app::naming::upkeep;
-use rollcall_app::operator_retention;
-use rollcall_app::site_polls;
+use rollcall_app::sites;
+use rollcall_app::startup::{answer_questions, follow_store, retain_operator_data};
 use rollcall_app::webhooks;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
@@ -102,10 +100,10 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     app.events().start().map_err(StartError::Thread)?;
     let mut replicated = ReplicatedStore::start(&config, &listed, &exec, app.store().clone(), app.peers())?;
     if let Some(dir) = &config.data_dir {
-        site_polls::save_in(&app, file_names(&config, dir).site_lists());
+        sites::save_lists_in(&app, file_names(&config, dir).site_lists());
     }
     let (on_failure, initial_failure) = tokio::sync::oneshot::channel();
-    let changes = follow_store::follow(app.clone(), app.store().changes(), on_failure);
+    let changes = follow_store(app.clone(), app.store().changes(), on_failure);
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
     start_services(&app, &process.stop);
     resolver::add_metrics(exec.sources());
@@ -193,7 +191,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         );
     }
     process.stop().await;
-    let _ = tokio::time::timeout(LAST_SNAPSHOT_TIMEOUT, site_polls::save(&app)).await;
+    let _ = tokio::time::timeout(LAST_SNAPSHOT_TIMEOUT, sites::save_lists(&app)).await;
     tokio::join!(
         replicated.stop(),
         app.audit().flush(),
@@ -217,8 +215,8 @@ fn start_services(app: &Application, stop: &CancellationToken) {
         ("webhooks", webhooks::run(app.clone())),
         ("the bridge", rollcall_bridge::run(app.clone())),
         ("rollouts", rollcall_app::rollouts::driver::run(app.clone())),
-        ("the history", rollcall_app::history_eviction::run(app.clone())),
-        ("capacity", rollcall_app::capacity::run(app.clone())),
+        ("the history", rollcall_app::configs::evict_history(app.clone())),
+        ("capacity", rollcall_app::status::measure_capacity(app.clone())),
     ] {
         tokio::spawn(
             stop.clone()
@@ -318,13 +316,13 @@ impl Process {
         let ticking = ticks::start(&exec, peers_stop.clone());
         let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
-        let retention = operator_retention::run(application.clone(), withheld);
+        let retention = retain_operator_data(application.clone(), withheld);
         let retention = SUPERVISOR.service("the retention of operator data", retention);
         tasks.spawn(stop.clone().run_until_cancelled_owned(retention));
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());
-            member_answers::serve(&application, peers, rollcall_bridge::QUESTIONS);
+            answer_questions(&application, peers, rollcall_bridge::QUESTIONS);
         }
         let for_consoles = app.http().for_consoles();
         let mut port = Port::new(app, clock, stop.clone());

@@ -6,12 +6,12 @@
 use std::sync::Arc;
 
 use rollcall_app::application::Application;
+use rollcall_app::audit::{ChangeFailure, run_change};
 use rollcall_app::audit::{Target, Verdict};
-use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_app::callers::observation::Observation;
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::events::refusals::Refused;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::{Limit, Limits};
 use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{ANONYMOUS, Denial, Identity};
@@ -330,7 +330,7 @@ async fn handle_audited<'a>(request: impl Request<'a>, context: &Context<'_>, na
         let reply: Reply = request.handle(context)?.into();
         reply.answer().await
     };
-    audited_change::run(context.app, entry, targets, handling, |answer, _| {
+    run_change(context.app, entry, targets, handling, |answer, _| {
         let failure = answer.as_ref().err()?;
         Some(ChangeFailure {
             denial: failure.denial,

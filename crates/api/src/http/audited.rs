@@ -1,7 +1,7 @@
 //! Which HTTP requests stand in the audit log, and what their entries have.
 
+use rollcall_app::audit::{ChangeFailure, run_change};
 use rollcall_app::audit::{Entry, Target, short};
-use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_node::Verb;
 use serde_json::Value;
 
@@ -69,7 +69,7 @@ pub async fn serve(
         params.get("clusterName"),
     );
     let work = operation.serve(app, &params);
-    audited_change::run(app.application(), entry, targets, work, |result, entry| {
+    run_change(app.application(), entry, targets, work, |result, entry| {
         entry.changes.append(&mut noted.lock());
         match result {
             Ok(reply) => failure_in(reply).map(|status| ChangeFailure {

@@ -10,7 +10,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, V
 use rollcall_app::audit::Verdict;
 use rollcall_app::callers::observation::Observation;
 use rollcall_app::callers::request_record::RequestRecord;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::Limit;
 use rollcall_net::listen::long_queries::QueryTail;
 use rollcall_node::rights::Identity;

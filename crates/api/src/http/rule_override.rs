@@ -4,7 +4,7 @@ use http::{HeaderMap, StatusCode};
 use percent_encoding::percent_decode;
 use rollcall_api_types::review::OVERRIDE_RULE;
 use rollcall_app::audit::Verdict;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_domain::configs::refusal::RULE_PREFIX;
 use rollcall_node::Subject;
 use rollcall_node::rights::{Access, Denial};

@@ -4,7 +4,7 @@ use axum::body::Body;
 use http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderValue, Response, StatusCode};
 use rollcall_api_types::{ApiError, ErrorCode};
-use rollcall_app::store_errors::write_failure;
+use rollcall_app::store::write_failure;
 use rollcall_consensus::StoreError;
 use rollcall_core::{AboveLimit, Limit, Violation};
 use rollcall_domain::configs::refusal::Refusal;

@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
 use rollcall_api_types::{Endpoint, May};
 use rollcall_app::audit::{Changed, Entry, short};
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_net::client_connection::Transport;
 use rollcall_node::Subject;
 

@@ -6,9 +6,9 @@ use rollcall_api_types::review::{
     OpenProposal, PreviewRule, Proposal, ProposalQuery, ProposalWithContent, RejectProposal, RemoveRule,
     Requirements, RulePreview, SetRule, WithdrawProposal,
 };
+use rollcall_app::request::Sender;
 use rollcall_app::review::proposals::Proposals;
 use rollcall_app::rules::{administration as rules, recent_writers};
-use rollcall_app::sender::Sender;
 use rollcall_node::{Subject, Verb};
 
 use crate::http::app::HttpApp;

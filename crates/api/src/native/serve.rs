@@ -9,10 +9,10 @@ use http::{HeaderValue, Method, Response};
 use rollcall_api_types::configurations::AUTHOR;
 use rollcall_api_types::endpoint::PREFIX;
 use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_app::audit::{ChangeFailure, run_change};
 use rollcall_app::audit::{Target, Verdict, short};
-use rollcall_app::audited_change::{self, ChangeFailure};
 use rollcall_app::callers::request_record::RequestRecord;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::Limit;
 use rollcall_core::limits;
 use rollcall_node::rights::Access;
@@ -113,7 +113,7 @@ async fn serve(
             .get("ip")
             .zip(params.get("port").and_then(|port| port.parse().ok()));
         let targets = Target::of(subject, address, params.get("cluster"));
-        audited_change::run(app.application(), entry, targets, served, |result, entry| {
+        run_change(app.application(), entry, targets, served, |result, entry| {
             notes.move_to(entry);
             let failure = result.as_ref().err()?;
             Some(ChangeFailure {

@@ -2,7 +2,7 @@
 
 use http::header::{CONTENT_ENCODING, HeaderName, HeaderValue};
 use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, PollLists};
-use rollcall_app::site_polls::{Accepted, respond_with};
+use rollcall_app::sites::{Accepted, respond_to_poll};
 use rollcall_node::{Subject, Verb};
 
 use crate::http::request::headers::takes_gzip;
@@ -28,7 +28,7 @@ async fn poll(request: Request<PollLists>) -> Result<Vec<u8>, Failure> {
     accepted.unready = request.headers.contains_key(ACCEPT_UNREADY);
     accepted.drained = request.headers.contains_key(ACCEPT_DRAINED);
     let app = request.app.application();
-    let lists = respond_with(
+    let lists = respond_to_poll(
         app,
         &request.sender,
         &request.query.namespace,

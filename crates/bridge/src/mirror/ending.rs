@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use rollcall_app::application::Application;
-use rollcall_app::persistent_instances::store;
+use rollcall_app::naming::persistent_instances::store;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::MirrorWrite;
 use rollcall_core::{Instance, Registry, ServiceKey};

@@ -5,8 +5,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use rollcall_app::application::Application;
-use rollcall_app::member_questions::{Answers, Question, ask_all, ask_others};
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
+use rollcall_app::request::{Answers, Question, ask_all, ask_others};
 use rollcall_core::{Millis, ServiceKey};
 use rollcall_mirror::{ServiceReport, Side};
 use rollcall_node::config::Login;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use rollcall_app::application::Application;
-use rollcall_app::persistent_instances;
+use rollcall_app::naming::persistent_instances;
 use rollcall_core::{Registry, RowKey, ServiceKey};
 
 use crate::attached::Attached;

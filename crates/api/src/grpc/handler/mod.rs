@@ -17,7 +17,7 @@ use std::borrow::Cow;
 use std::pin::Pin;
 
 use rollcall_app::application::Application;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::model::service_key::{DEFAULT_NAMESPACE, GROUP_SEPARATOR};
 use rollcall_core::{Instance, RowKey, ServiceKey, Violation, limits};
 use rollcall_net::client_connection::Established;

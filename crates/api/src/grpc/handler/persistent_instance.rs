@@ -1,7 +1,7 @@
 //! `PersistentInstanceRequest`: registers or removes an instance in the replicated store. The instance does not end with
 //! the connection.
 
-use rollcall_app::persistent_instances;
+use rollcall_app::naming::persistent_instances;
 use rollcall_core::limits;
 use rollcall_node::error::NodeError;
 use rollcall_node::{Subject, Verb};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use http::Method;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_node::rights::Scope;
 
 use super::*;

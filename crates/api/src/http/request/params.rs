@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http::HeaderMap;
 use parking_lot::Mutex;
 use rollcall_app::audit::Changed;
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::model::service_key::{DEFAULT_GROUP, DEFAULT_NAMESPACE};
 use rollcall_core::{Limit, Metadata};
 use rollcall_wire::api_version::{Api, MissingText};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rollcall_app::cluster::requests;
-use rollcall_app::store_digests;
+use rollcall_app::cluster::store_digests;
 use rollcall_core::MemberId;
 use rollcall_outbound::compare_members::digests::{Digests, Hex, Origin};
 use serde_json::json;
@@ -36,7 +36,7 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             let digests = app
                 .application()
                 .scans()
-                .run(move |_| store_digests::all(&application))
+                .run(move |_| store_digests(&application))
                 .await;
             store = Some(digests.into_iter().map(|(name, sum)| (name, Hex(sum))).collect());
         }

@@ -9,9 +9,10 @@ use rollcall_api_types::administration::{
     StoreStatus,
 };
 use rollcall_api_types::{ApiError, MissingMember, MissingReason, Page};
-use rollcall_app::cluster::{clients, health, nodes, process, requests, store};
-use rollcall_app::member_questions::{self, Answers};
-use rollcall_app::sender::Sender;
+use rollcall_app::cluster::{clients, nodes, process, requests, store};
+use rollcall_app::request::Sender;
+use rollcall_app::request::{Answers, ask_all};
+use rollcall_app::{node_drain, status};
 use rollcall_node::{Subject, Verb};
 use rollcall_outbound::compare_members::Verdict;
 
@@ -43,9 +44,9 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 async fn list(request: Request<ListNodes>) -> Result<Page<ClusterNode>, Failure> {
-    let health::Survey {
+    let status::Survey {
         nodes: all, missing, ..
-    } = health::survey(request.app.application(), &request.sender).await;
+    } = status::survey(request.app.application(), &request.sender).await;
     let page = Page::of(all, &request.query, |node| node.address.clone())?;
     Ok(Page { missing, ..page })
 }
@@ -115,7 +116,7 @@ async fn even_out(request: Request<EvenOut>) -> Result<MovedClients, Failure> {
 }
 
 async fn drain(request: Request<DrainNode>) -> Result<MovedClients, Failure> {
-    Ok(clients::drain(
+    Ok(node_drain::drain(
         request.app.application(),
         &request.sender,
         request.query.node.as_deref(),
@@ -124,7 +125,7 @@ async fn drain(request: Request<DrainNode>) -> Result<MovedClients, Failure> {
 }
 
 async fn end_drain(request: Request<EndDrain>) -> Result<(), Failure> {
-    Ok(clients::end_drain(
+    Ok(node_drain::end_drain(
         request.app.application(),
         request.query.node.as_deref(),
     )?)
@@ -197,7 +198,7 @@ async fn agreement(request: Request<CheckAgreement>) -> Result<Agreement, Failur
 }
 
 async fn repairs(request: Request<ListRepairs>) -> Result<Page<Repair>, Failure> {
-    let asking = member_questions::ask_all(request.app.application(), &request.sender, nodes::Repairs);
+    let asking = ask_all(request.app.application(), &request.sender, nodes::Repairs);
     let Answers { answers, missing } = asking.await;
     let all = answers.into_iter().flat_map(|(_, repairs)| repairs).collect();
     let key = |repair: &Repair| {

@@ -4,7 +4,7 @@ use rollcall_api_types::administration::{
     CreateNamespace, ListNamespaces, Namespace, RemoveNamespace, UpdateNamespace,
 };
 use rollcall_api_types::{DEFAULT_NAMESPACE, Page};
-use rollcall_app::namespace_changes;
+use rollcall_app::namespaces::changes;
 use rollcall_node::{Subject, Verb};
 
 use crate::native::{Failure, Request, Row, row};
@@ -31,9 +31,9 @@ async fn list(request: Request<ListNamespaces>) -> Result<Page<Namespace>, Failu
 
 async fn create(request: Request<CreateNamespace>) -> Result<Namespace, Failure> {
     let all = request.app.application().namespaces();
-    let id = namespace_changes::create(&all, request.query.namespace.as_deref(), &request.body)?;
+    let id = changes::create(&all, request.query.namespace.as_deref(), &request.body)?;
     request.notes.parameter("namespace", &id);
-    Ok(namespace_changes::find(&all, &request.sender, &id)?)
+    Ok(changes::find(&all, &request.sender, &id)?)
 }
 
 async fn update(request: Request<UpdateNamespace>) -> Result<Namespace, Failure> {
@@ -41,15 +41,11 @@ async fn update(request: Request<UpdateNamespace>) -> Result<Namespace, Failure>
     if let Some(is_production) = request.body.production {
         request.notes.parameter("production", is_production);
     }
-    namespace_changes::update(&all, &request.sender, id, request.body)?;
-    Ok(namespace_changes::find(&all, &request.sender, id)?)
+    changes::update(&all, &request.sender, id, request.body)?;
+    Ok(changes::find(&all, &request.sender, id)?)
 }
 
 async fn remove(request: Request<RemoveNamespace>) -> Result<(), Failure> {
     let all = request.app.application().namespaces();
-    Ok(namespace_changes::remove(
-        &all,
-        &request.sender,
-        &request.query.namespace,
-    )?)
+    Ok(changes::remove(&all, &request.sender, &request.query.namespace)?)
 }

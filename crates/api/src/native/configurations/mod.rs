@@ -16,7 +16,7 @@ use rollcall_app::configs::edit::Editor;
 use rollcall_app::configs::request_error::RequestError;
 use rollcall_app::configs::transfer::{self, Transfer};
 use rollcall_app::configs::{Configurations, Refusal, compare, list, listeners, take_over};
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_node::{Subject, Verb};
 
 use crate::http::app::HttpApp;

@@ -6,7 +6,7 @@ use futures_util::stream;
 use http::request::Parts;
 use rollcall_api_types::events::{EventFilter, LAST_EVENT_ID, StreamEvents};
 use rollcall_app::events::stream::{EncodedMessage, Subscription};
-use rollcall_app::sender::Sender;
+use rollcall_app::request::Sender;
 use rollcall_core::Millis;
 use rollcall_node::rights::{Identity, Scope, Session};
 use rollcall_node::{Login, Subject};

@@ -10,12 +10,13 @@ use rollcall_api_types::naming::{
 };
 use rollcall_api_types::{Name, Page};
 use rollcall_app::application::Application;
-use rollcall_app::naming::error::NamingError;
 use rollcall_app::naming::{
-    borrowed, clients, dismissal, graph, instance_changes, instances, override_changes, overrides, overview,
-    rights, search, service_changes, services, subscribers,
+    borrowed, clients, dismissal, graph, instance_changes, instances, override_changes, overrides, rights,
+    search, service_changes, services, subscribers,
 };
-use rollcall_app::sender::Sender;
+use rollcall_app::request::NamingError;
+use rollcall_app::request::Sender;
+use rollcall_app::status;
 use rollcall_node::{Subject, Verb};
 use serde::Serialize;
 use serde_json::Value;
@@ -109,7 +110,7 @@ fn note_scalars(notes: &Notes, body: &impl Serialize) {
 }
 
 async fn get_overview(request: Request<GetOverview>) -> Result<Overview, Failure> {
-    Ok(overview::get(request.app.application(), &request.sender, &request.query).await?)
+    Ok(status::overview(request.app.application(), &request.sender, &request.query).await?)
 }
 
 async fn dismiss_problem(request: Request<DismissProblem>) -> Result<(), Failure> {
