@@ -29,7 +29,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<naming::graph::GraphHere>(),
     question_row::<naming::dismissal::IsLost>(),
     question_row::<naming::override_changes::ReleaseList>(),
-    question_row::<status::overview::OverviewHere>(),
+    question_row::<status::collect::OverviewHere>(),
     question_row::<naming::search::Wanted>(),
     question_row::<naming::subscribers::SubscribersHere>(),
     question_row::<crate::startup::operator_retention::HeldSince>(),

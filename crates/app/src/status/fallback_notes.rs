@@ -10,10 +10,10 @@ use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
 use rollcall_runtime::executor::Executor;
 
-use crate::application::Application;
 use crate::namespaces::production_mark;
 use crate::naming::filters::ServiceFilter;
 use crate::request::names;
+use crate::status::reports::{Asked, Reports};
 use crate::store::fallback_values::shown;
 
 /// The services of production namespaces that borrow now, and that have callers at this node.
@@ -75,7 +75,8 @@ fn called_in_production(exec: &Executor) -> BTreeSet<ServiceKey> {
 }
 
 /// The rules that link a production namespace with an unmarked one. A mark may change after its rule was checked.
-pub(super) fn links(app: &Application, scope: &Scope, within: &ServiceFilter) -> Vec<Problem> {
+pub(super) fn links(reports: &Reports<'_>) -> Vec<Problem> {
+    let Asked { app, scope, within } = reports.asked;
     let exec = app.executor();
     let mark_of = |id: &str| match RemoteNamespace::parse(id) {
         Some(remote) => app.site_polls().production_mark(&remote),

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use crate::status::pollers::Pollers;
 use crate::status::shared_results::SharedResults;
 
+/// Largest number of problems of one kind that a scan keeps.
+pub(super) const SENT_MAX: usize = 2_000;
+
 /// The latest scans for the overview.
 #[derive(Default)]
 pub(crate) struct Overviews {

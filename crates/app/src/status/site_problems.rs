@@ -6,19 +6,18 @@ use rollcall_api_types::Time;
 use rollcall_api_types::naming::{Problem, ProblemKind};
 use rollcall_api_types::sites::SiteReader;
 use rollcall_core::RemoteNamespace;
-use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
 use rollcall_sites::reader::STALE_AFTER;
 
-use crate::application::Application;
 use crate::naming::filters::ServiceFilter;
 use crate::request::names;
+use crate::status::reports::{Asked, Reports};
 
 /// Largest number of addresses, and of namespaces, that a note names.
 const NAMED_MAX: usize = 10;
 
 /// The remote sources that this node fails to read.
-pub(super) fn unreachable(app: &Application) -> Vec<Problem> {
+pub(super) fn unreachable(Asked { app, .. }: Asked<'_>) -> Vec<Problem> {
     let exec = app.executor();
     let statuses = app.site_polls().statuses().into_iter();
     let unread = statuses.filter(|status| status.unread_for >= STALE_AFTER);
@@ -38,7 +37,8 @@ pub(super) fn unreachable(app: &Application) -> Vec<Problem> {
 }
 
 /// The remote sources of rules that no site provides. A restore causes that, since backups have rules but no sites.
-pub(super) fn unknown(app: &Application, scope: &Scope, within: &ServiceFilter) -> Vec<Problem> {
+pub(super) fn unknown(reports: &Reports<'_>) -> Vec<Problem> {
+    let Asked { app, scope, within } = reports.asked;
     let is_unknown = |source: &RemoteNamespace| {
         let site = app.site_rows().get(&source.site);
         site.is_none_or(|site| !site.namespaces.contains(&source.namespace))
@@ -65,10 +65,10 @@ pub(super) fn unknown(app: &Application, scope: &Scope, within: &ServiceFilter) 
     problems.collect()
 }
 
-/// Replaces what a drain causes with one note for its namespace.
-pub(super) fn note_drains(node: &Node, scope: &Scope, within: &ServiceFilter, problems: &mut Vec<Problem>) {
-    problems.retain(|problem| !is_due_to_drain(node, problem));
-    let drained = node.fallbacks.drained();
+/// One note for each drained namespace.
+pub(super) fn drains(reports: &Reports<'_>) -> Vec<Problem> {
+    let Asked { app, scope, within } = reports.asked;
+    let drained = app.executor().node().fallbacks.drained();
     let shown = drained
         .iter()
         .filter(|(id, _)| within.has_namespace(id) && scope.shows(Subject::Namespace(id)));
@@ -79,11 +79,11 @@ pub(super) fn note_drains(node: &Node, scope: &Scope, within: &ServiceFilter, pr
             ..Problem::new(ProblemKind::ReadBySites)
         })
     });
-    problems.extend(notes);
+    notes.collect()
 }
 
 /// True for what is intended while a drain has moved the callers of a service.
-fn is_due_to_drain(node: &Node, problem: &Problem) -> bool {
+pub(super) fn is_due_to_drain(node: &Node, problem: &Problem) -> bool {
     let has_moved = |name| {
         node.fallbacks
             .borrowing(&names::known_key(name))
@@ -106,7 +106,12 @@ struct Polls<'a> {
 }
 
 /// One note for each account among the readers of all members.
-pub(super) fn readers<'a>(all: impl Iterator<Item = &'a SiteReader>, within: &ServiceFilter) -> Vec<Problem> {
+pub(super) fn readers(reports: &Reports<'_>) -> Vec<Problem> {
+    let all = reports.of_members().flat_map(|part| &part.site_readers);
+    notes_of(all, reports.asked.within)
+}
+
+fn notes_of<'a>(all: impl Iterator<Item = &'a SiteReader>, within: &ServiceFilter) -> Vec<Problem> {
     let mut by_account: BTreeMap<Option<&str>, Polls<'a>> = BTreeMap::new();
     for reader in all {
         for namespace in reader.namespaces.iter().filter(|id| within.has_namespace(id)) {
@@ -157,7 +162,7 @@ mod tests {
             reader(None, "10.0.0.4", "prod"),
         ];
         let within = ServiceFilter::of_namespace(Some("prod".into())).unwrap();
-        let notes = readers(all.iter(), &within).into_iter();
+        let notes = notes_of(all.iter(), &within).into_iter();
         assert_eq!(
             Vec::from_iter(notes.filter_map(|note| note.message)),
             [
