@@ -109,3 +109,131 @@ pub mod health {
 pub mod overview {
     pub use crate::status::overview as get;
 }
+
+mod backups {
+    use rollcall_domain::backup::item::Known;
+
+    use crate::backup::accounts::AccountRestore;
+    use crate::backup::restore::{Restore, RestoreError};
+
+    #[doc(hidden)]
+    impl Restore<'_> {
+        pub async fn write_all(&self, items: Vec<Known>) -> Result<(), RestoreError> {
+            let accounts = AccountRestore::begin(self.0, &items, false).await?;
+            self.write_part(items, &accounts).await
+        }
+    }
+}
+
+/// Two errors in place of one, since the first could not gain a variant.
+pub(crate) mod imports {
+    use bytes::Bytes;
+    use rollcall_domain::configs::refusal::Refusal;
+    use rollcall_domain::import::Item;
+    use rollcall_domain::import::archive::Fault;
+    use rollcall_domain::import::protocol::Outcome;
+    use rollcall_node::NodeError;
+
+    use crate::configs::clone::CloneItem;
+    use crate::configs::import::{Import, ImportFailure, ImportSummary};
+    use crate::configs::request_error::RequestError;
+    use crate::request::Scans;
+
+    #[derive(Debug, thiserror::Error)]
+    pub enum ImportError {
+        #[error(transparent)]
+        Configuration(#[from] Refusal),
+        #[error(transparent)]
+        Node(#[from] NodeError),
+        #[error("the namespace does not exist")]
+        NoNamespace,
+        #[error("there is no configuration")]
+        Empty,
+        #[error("{0}")]
+        Archive(Fault),
+        #[error("{}", .0.join("; "))]
+        AllRefused(Vec<String>),
+        #[error("{0} is no id of a configuration")]
+        NoId(String),
+    }
+
+    #[derive(Debug, thiserror::Error)]
+    pub enum ZipImportError {
+        #[error("{}", .0.join("; "))]
+        AllForbidden(Vec<String>),
+        #[error(transparent)]
+        Other(#[from] ImportError),
+    }
+
+    fn former(failure: ImportFailure) -> ImportError {
+        match failure {
+            ImportFailure::Configuration(refusal) => ImportError::Configuration(refusal),
+            ImportFailure::Node(error) => ImportError::Node(error),
+            ImportFailure::NoNamespace => ImportError::NoNamespace,
+            ImportFailure::Empty => ImportError::Empty,
+            ImportFailure::Archive(fault) => ImportError::Archive(fault),
+            ImportFailure::AllRefused(named) | ImportFailure::AllForbidden(named) => {
+                ImportError::AllRefused(named)
+            }
+            ImportFailure::NoId(id) => ImportError::NoId(id),
+        }
+    }
+
+    impl From<ImportError> for ImportFailure {
+        fn from(error: ImportError) -> Self {
+            match error {
+                ImportError::Configuration(refusal) => ImportFailure::Configuration(refusal),
+                ImportError::Node(error) => ImportFailure::Node(error),
+                ImportError::NoNamespace => ImportFailure::NoNamespace,
+                ImportError::Empty => ImportFailure::Empty,
+                ImportError::Archive(fault) => ImportFailure::Archive(fault),
+                ImportError::AllRefused(named) => ImportFailure::AllRefused(named),
+                ImportError::NoId(id) => ImportFailure::NoId(id),
+            }
+        }
+    }
+
+    impl From<ImportError> for RequestError {
+        fn from(error: ImportError) -> Self {
+            ImportFailure::from(error).into()
+        }
+    }
+
+    #[doc(hidden)]
+    impl Import<'_> {
+        pub async fn run(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportError> {
+            self.publish_all(items).await.map_err(former)
+        }
+
+        pub async fn clone_to(
+            &self,
+            to: &str,
+            chosen: Vec<Result<CloneItem, ImportError>>,
+        ) -> Result<ImportSummary, ImportError> {
+            let chosen = chosen.into_iter().map(|item| Ok(item?)).collect();
+            self.publish_clones(to, chosen).await.map_err(former)
+        }
+
+        pub async fn zip_file(
+            &self,
+            file: Option<Bytes>,
+            to: &str,
+            scans: &Scans,
+        ) -> Result<ImportSummary, ImportError> {
+            self.publish_zip(file, to, scans).await.map_err(former)
+        }
+
+        pub async fn zip_file_with_cause(
+            &self,
+            file: Option<Bytes>,
+            to: &str,
+            scans: &Scans,
+        ) -> Result<ImportSummary, ZipImportError> {
+            let done = self.publish_zip(file, to, scans).await;
+            done.map_err(|failure| match failure {
+                ImportFailure::AllForbidden(named) => ZipImportError::AllForbidden(named),
+                other => former(other).into(),
+            })
+        }
+    }
+}

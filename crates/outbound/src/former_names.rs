@@ -2,8 +2,17 @@
 
 use futures_util::future::BoxFuture;
 
-use crate::site_client::{ResponseLimits, SiteClient, SiteError, SiteResponse};
+use crate::site_client::{ResponseLimits, SiteClient, SiteError};
 
+/// A whole response.
+pub struct SiteResponse {
+    /// The HTTP status.
+    pub status: u16,
+    /// The body.
+    pub body: Vec<u8>,
+}
+
+#[doc(hidden)]
 impl SiteClient {
     /// [`SiteClient::send`] without headers.
     ///

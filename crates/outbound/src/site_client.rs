@@ -37,6 +37,9 @@ use url::Url;
 use crate::address_order::AddressOrder;
 use crate::http_client::UNTRUSTED;
 
+#[doc(hidden)]
+pub use crate::former_names::SiteResponse;
+
 /// Longest wait for the head of a response, and for each part of its body.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time to connect, which the addresses of a name share.
@@ -85,14 +88,6 @@ pub struct ResponseLimits {
     pub time: Duration,
     /// The largest body, both packed and unpacked.
     pub n_bytes: usize,
-}
-
-/// A whole response.
-pub struct SiteResponse {
-    /// The HTTP status.
-    pub status: u16,
-    /// The body.
-    pub body: Vec<u8>,
 }
 
 /// The URL without a trailing slash. Its path stays, since a proxy may forward only the context path.

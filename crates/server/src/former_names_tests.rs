@@ -96,3 +96,29 @@ fn the_modules_of_app_keep_the_paths_of_0_6_0() {
     );
     let _ = (app::leadership::while_leader, app::scans::PAGE_TIME);
 }
+
+#[test]
+fn the_adapters_for_0_6_0_keep_their_errors() {
+    use rollcall_api::status_codes::HttpFailure;
+    use rollcall_app::configs::import::{Import, ImportError};
+    use rollcall_app::configs::import_zip::ZipImportError;
+    use rollcall_app::configs::request_error::RequestError;
+    use rollcall_outbound::site_client::{SiteClient, SiteResponse};
+
+    let named = || vec!["a: it needs a review".to_owned()];
+    let refused = ZipImportError::from(ImportError::AllRefused(named()));
+    assert_eq!(HttpFailure::from(refused).status, 400);
+    assert_eq!(
+        HttpFailure::from(ZipImportError::AllForbidden(named())).status,
+        403
+    );
+    assert_eq!(
+        RequestError::from(ImportError::Empty).to_string(),
+        ImportError::Empty.to_string()
+    );
+    let _ = (Import::run, Import::clone_to);
+    let _ = (Import::zip_file, Import::zip_file_with_cause);
+    let _ = rollcall_app::backup::restore::Restore::write_all;
+    let _ = SiteClient::post;
+    let _ = |SiteResponse { status, body }| (status, body);
+}

@@ -127,19 +127,10 @@ impl Restore<'_> {
         Ok(known)
     }
 
-    /// Writes the items of checked lines.
+    /// Writes the items of checked lines: a part of a backup, whose accounts the caller has prepared.
     ///
     /// # Errors
     /// The first write that fails. Then some items may be written, and the same ones may come again.
-    pub async fn write_all(&self, items: Vec<Known>) -> Result<(), RestoreError> {
-        let accounts = AccountRestore::begin(self.0, &items, false).await?;
-        self.write_part(items, &accounts).await
-    }
-
-    /// As [`Restore::write_all`], for a part of a backup whose accounts the caller has prepared.
-    ///
-    /// # Errors
-    /// The first write that fails.
     pub async fn write_part(&self, items: Vec<Known>, accounts: &AccountRestore) -> Result<(), RestoreError> {
         // The only administrator of a new cluster may be none in the backup. The store takes that only when there is another.
         // And no content must be served without its secrets.

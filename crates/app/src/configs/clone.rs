@@ -6,7 +6,7 @@ use rollcall_domain::import::Item;
 use rollcall_node::NodeError;
 use rollcall_node::rights::Denial;
 
-use crate::configs::import::{Import, ImportError, ImportSummary, draft_of};
+use crate::configs::import::{Import, ImportFailure, ImportSummary, draft_of};
 
 /// A configuration to copy.
 #[derive(Debug)]
@@ -24,12 +24,12 @@ impl Import<'_> {
     /// first one is written.
     ///
     /// # Errors
-    /// The first [`ImportError`] in the order of `chosen`, which includes those of items that the caller could not decode.
-    pub async fn clone_to(
+    /// The first [`ImportFailure`] in the order of `chosen`, which includes those of items that the caller could not decode.
+    pub async fn publish_clones(
         &self,
         to: &str,
-        chosen: Vec<Result<CloneItem, ImportError>>,
-    ) -> Result<ImportSummary, ImportError> {
+        chosen: Vec<Result<CloneItem, ImportFailure>>,
+    ) -> Result<ImportSummary, ImportFailure> {
         self.check_namespace(to)?;
         self.exec
             .node()
@@ -56,7 +56,7 @@ impl Import<'_> {
             }));
         }
         if items.is_empty() {
-            return Err(ImportError::Empty);
+            return Err(ImportFailure::Empty);
         }
         for item in &items {
             self.sender
@@ -77,7 +77,7 @@ impl Import<'_> {
         group: Option<String>,
         data_id: Option<String>,
         room: &mut usize,
-    ) -> Result<Option<Item>, ImportError> {
+    ) -> Result<Option<Item>, ImportFailure> {
         let Some(release) = self.configurations.table().releases(key).formal().cloned() else {
             return Ok(None);
         };

@@ -23,9 +23,12 @@ use crate::configs::Configurations;
 use crate::namespaces::Namespaces;
 use crate::request::sender::Sender;
 
+#[doc(hidden)]
+pub use crate::former_names::imports::ImportError;
+
 /// Why an import or a clone fails as a whole.
 #[derive(Debug, thiserror::Error)]
-pub enum ImportError {
+pub enum ImportFailure {
     /// The store does not answer, or a copy breaks a rule. After the first, some configurations may be written, and the
     /// same request may come again.
     #[error(transparent)]
@@ -45,6 +48,9 @@ pub enum ImportError {
     /// Each configuration in the zip file breaks a rule. Names the first ones.
     #[error("{}", .0.join("; "))]
     AllRefused(Vec<String>),
+    /// The same, where each named configuration needs a review or a rollout.
+    #[error("{}", .0.join("; "))]
+    AllForbidden(Vec<String>),
     /// What should name a configuration to copy is no number.
     #[error("{0} is no id of a configuration")]
     NoId(String),
@@ -104,13 +110,13 @@ impl Import<'_> {
     /// Publishes the items. Returns their outcomes in the same order.
     ///
     /// # Errors
-    /// [`ImportError`].
-    pub async fn run(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportError> {
+    /// [`ImportFailure`].
+    pub async fn publish_all(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportFailure> {
         let results = self.publish_items(items).await?;
         Ok(results.into_iter().map(|result| result.outcome).collect())
     }
 
-    async fn publish_items(&self, items: Vec<Item>) -> Result<Vec<ItemResult>, ImportError> {
+    async fn publish_items(&self, items: Vec<Item>) -> Result<Vec<ItemResult>, ImportFailure> {
         self.configurations.check_no_upstream("an import or a clone")?;
         self.configurations
             .store
@@ -147,7 +153,7 @@ impl Import<'_> {
     pub(super) async fn write_all(
         &self,
         items: Vec<Item>,
-    ) -> Result<(ImportSummary, Vec<RefusedEntry>), ImportError> {
+    ) -> Result<(ImportSummary, Vec<RefusedEntry>), ImportFailure> {
         let mut names = Vec::with_capacity(items.len());
         for item in &items {
             let key = ConfigurationKey::new(&item.namespace, &item.group, &item.data_id);
@@ -171,7 +177,7 @@ impl Import<'_> {
         Ok((done, refused))
     }
 
-    pub(super) fn check_namespace(&self, namespace: &str) -> Result<(), ImportError> {
+    pub(super) fn check_namespace(&self, namespace: &str) -> Result<(), ImportFailure> {
         let id = namespace_of(namespace);
         let namespaces = Namespaces::new(
             self.exec,
@@ -180,7 +186,7 @@ impl Import<'_> {
         );
         (id == DEFAULT_NAMESPACE || namespaces.exists(id))
             .then_some(())
-            .ok_or(ImportError::NoNamespace)
+            .ok_or(ImportFailure::NoNamespace)
     }
 
     /// Largest size of all texts of one request, in bytes.
@@ -255,7 +261,7 @@ impl Import<'_> {
         Ok(false)
     }
 
-    async fn carry_out(&self, item: Item, step: Step) -> Result<ItemResult, ImportError> {
+    async fn carry_out(&self, item: Item, step: Step) -> Result<ItemResult, ImportFailure> {
         let (condition, outcome) = match step {
             Step::Write(condition, outcome) => (condition, outcome),
             Step::Done(outcome) => {

@@ -8,8 +8,11 @@ use rollcall_domain::import::Item;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry, Fault, Unknown};
 use rollcall_platform::work_limit::WorkPermit;
 
-use crate::configs::import::{Import, ImportError, ImportSummary, RefusedEntry};
+use crate::configs::import::{Import, ImportFailure, ImportSummary, RefusedEntry};
 use crate::request::scans::Scans;
+
+#[doc(hidden)]
+pub use crate::former_names::imports::ZipImportError;
 
 /// An upload may have one file for this many bytes that it may unpack to. A file costs about so much beside its content.
 const BYTES_PER_FILE: usize = 1_000;
@@ -17,45 +20,17 @@ const BYTES_PER_FILE: usize = 1_000;
 /// Largest number of entries that the text of an error names.
 const NAMED: usize = 20;
 
-/// Why the import of a zip file fails as a whole.
-#[derive(Debug, thiserror::Error)]
-pub enum ZipImportError {
-    /// As [`ImportError::AllRefused`], where each named configuration needs a review or a rollout.
-    #[error("{}", .0.join("; "))]
-    AllForbidden(Vec<String>),
-    /// Any other cause.
-    #[error(transparent)]
-    Other(#[from] ImportError),
-}
-
 impl Import<'_> {
     /// Publishes the configurations in a zip file in the namespace `to`. An entry that breaks a rule keeps no other one out.
     ///
     /// # Errors
-    /// [`ImportError`]. A missing file counts as an empty one.
-    pub async fn zip_file(
+    /// [`ImportFailure`]. A missing file counts as an empty one.
+    pub async fn publish_zip(
         &self,
         file: Option<Bytes>,
         to: &str,
         scans: &Scans,
-    ) -> Result<ImportSummary, ImportError> {
-        let done = self.zip_file_with_cause(file, to, scans).await;
-        done.map_err(|error| match error {
-            ZipImportError::AllForbidden(named) => ImportError::AllRefused(named),
-            ZipImportError::Other(error) => error,
-        })
-    }
-
-    /// As [`Self::zip_file`], but its error tells forbidden entries from invalid ones.
-    ///
-    /// # Errors
-    /// [`ZipImportError`].
-    pub async fn zip_file_with_cause(
-        &self,
-        file: Option<Bytes>,
-        to: &str,
-        scans: &Scans,
-    ) -> Result<ImportSummary, ZipImportError> {
+    ) -> Result<ImportSummary, ImportFailure> {
         let (items, unknown, _alone) = self.read_zip(file, to, scans).await?;
         let (mut done, refused) = self.write_all(items).await?;
         let unreadable = unknown
@@ -70,9 +45,9 @@ impl Import<'_> {
             let is_forbidden = named.iter().all(|entry| entry.is_forbidden);
             let texts = named.into_iter().map(|entry| entry.text).collect();
             if is_forbidden {
-                return Err(ZipImportError::AllForbidden(texts));
+                return Err(ImportFailure::AllForbidden(texts));
             }
-            return Err(ImportError::AllRefused(texts).into());
+            return Err(ImportFailure::AllRefused(texts));
         }
         done.refused.extend(unknown.iter().map(Unknown::to_string));
         Ok(done)
@@ -85,18 +60,20 @@ impl Import<'_> {
         file: Option<Bytes>,
         to: &str,
         scans: &Scans,
-    ) -> Result<(Vec<Item>, Vec<Unknown>, WorkPermit), ImportError> {
+    ) -> Result<(Vec<Item>, Vec<Unknown>, WorkPermit), ImportFailure> {
         self.check_namespace(to)?;
-        let file = file.ok_or(ImportError::Empty)?;
+        let file = file.ok_or(ImportFailure::Empty)?;
         let limit = self.exec.node().limits().max(Limit::Message);
         let (alone, all) = (self.configurations.may_transfer().await, self.largest());
         // The reading goes on when its caller has gone, so the reading owns the place.
         let (read, alone) = scans.run(move |_| (read(&file, limit, all), alone)).await;
         let (mut items, unknown) = match read {
-            Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => return Err(ImportError::Empty),
+            Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => {
+                return Err(ImportFailure::Empty);
+            }
             Ok(read) => read,
             Err(Fault::AllTooLarge) => return Err(self.too_large().into()),
-            Err(fault) => return Err(ImportError::Archive(fault)),
+            Err(fault) => return Err(ImportFailure::Archive(fault)),
         };
         for item in &mut items {
             to.clone_into(&mut item.namespace);

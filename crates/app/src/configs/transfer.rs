@@ -19,7 +19,7 @@ use super::api_values::{author_of, key_of, namespace_id, not_found};
 use super::delivery_warnings;
 use super::export::Chosen;
 use super::filter::Filter;
-use super::import::{Import, ImportError};
+use super::import::{Import, ImportFailure};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
 use crate::audit::Changed;
@@ -164,7 +164,7 @@ impl<'a> Transfer<'a> {
         for item in &items {
             names.push((item.group.clone(), item.data_id.clone(), self.warning(item).await));
         }
-        let outcomes = names.into_iter().zip(self.import.run(items).await?);
+        let outcomes = names.into_iter().zip(self.import.publish_all(items).await?);
         let items = outcomes.map(|((group, name, warning), outcome)| {
             let (outcome, reason) = match outcome {
                 Outcome::Created => (TransferOutcome::Created, warning),
@@ -198,16 +198,17 @@ pub(super) fn unrecognized(entry: &Unknown) -> String {
     }
 }
 
-impl From<ImportError> for RequestError {
-    fn from(error: ImportError) -> Self {
+impl From<ImportFailure> for RequestError {
+    fn from(error: ImportFailure) -> Self {
         match error {
-            ImportError::Configuration(refusal) => refusal.into(),
-            ImportError::Node(error) => error.into(),
-            ImportError::NoNamespace => ApiError::not_found(error).at("namespace").into(),
-            ImportError::Empty
-            | ImportError::Archive(_)
-            | ImportError::AllRefused(_)
-            | ImportError::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
+            ImportFailure::Configuration(refusal) => refusal.into(),
+            ImportFailure::Node(error) => error.into(),
+            ImportFailure::NoNamespace => ApiError::not_found(error).at("namespace").into(),
+            ImportFailure::AllForbidden(_) => ApiError::new(ErrorCode::Forbidden, error).into(),
+            ImportFailure::Empty
+            | ImportFailure::Archive(_)
+            | ImportFailure::AllRefused(_)
+            | ImportFailure::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
         }
     }
 }

@@ -7,7 +7,7 @@ use rollcall_core::Limit;
 use rollcall_domain::import::archive::Fault;
 
 use super::api_values::{attributes_of, namespace_id};
-use super::import::ImportError;
+use super::import::ImportFailure;
 use super::request_error::RequestError;
 use super::transfer::unrecognized;
 use super::{Configurations, import_zip};
@@ -38,7 +38,7 @@ impl Configurations {
                 let rule = format!("want at most {ITEMS} configurations, with {limit} bytes together");
                 return Err(ApiError::new(ErrorCode::Invalid, rule).into());
             }
-            Err(fault) => return Err(ImportError::Archive(fault).into()),
+            Err(fault) => return Err(ImportFailure::Archive(fault).into()),
         };
         let mut unpacked = UnpackedFile::default();
         unpacked.unrecognized.extend(unknown.iter().map(unrecognized));

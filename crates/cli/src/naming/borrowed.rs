@@ -36,7 +36,7 @@ pub(super) async fn instances(
 }
 
 /// A source as `fallbacks set` takes it.
-fn place(source: &Name) -> FallbackSource {
+pub(super) fn place(source: &Name) -> FallbackSource {
     FallbackSource {
         namespace: source.namespace.clone(),
         group: Some(source.group.clone()),

@@ -7,6 +7,7 @@ use rollcall_api_types::fallbacks::{
 };
 use rollcall_api_types::{Name, Paging};
 
+use super::borrowed::place;
 use crate::common_flags::{InNamespace, Scope, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -173,9 +174,9 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
 
 /// Most services run at each site, and that deserves no line for each.
 fn differ_only_in_site(places: &[Name]) -> bool {
+    let places = Vec::from_iter(places.iter().map(place));
     let mut neighbours = places.iter().zip(places.iter().skip(1));
-    neighbours
-        .all(|(a, b)| a.group == b.group && a.namespace.split('@').next() == b.namespace.split('@').next())
+    neighbours.all(|(a, b)| a.group == b.group && a.unqualified_namespace() == b.unqualified_namespace())
 }
 
 async fn query_of(call: &Invocation, flags: &RuleFlags) -> Result<FallbackQuery, CommandError> {

@@ -1,8 +1,7 @@
 //! `/rollcall/configurations/import`: one batch of `rollcall config import`.
 
 use http::StatusCode;
-use rollcall_app::configs::import::{Import, ImportError};
-use rollcall_app::configs::import_zip::ZipImportError;
+use rollcall_app::configs::import::{Import, ImportFailure};
 use rollcall_core::{Limit, limits};
 use rollcall_domain::import::protocol::{Batch, Imported};
 
@@ -55,7 +54,7 @@ async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         note: &|changed| params.note(changed),
     };
     let imported = Imported {
-        outcomes: import.run(items).await?,
+        outcomes: import.publish_all(items).await?,
         message_limit: exec.node().limits().max(Limit::Message),
         awaits_import: app.configurations().check_imported().is_err(),
         replaces_database: app.configurations().replaces_database(),
@@ -63,27 +62,19 @@ async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::value(params.api(), &imported))
 }
 
-impl From<ImportError> for HttpFailure {
-    fn from(error: ImportError) -> Self {
+impl From<ImportFailure> for HttpFailure {
+    fn from(error: ImportFailure) -> Self {
         match error {
-            ImportError::Configuration(refusal) => refusal.into(),
-            ImportError::Node(error) => error.into(),
-            ImportError::NoId(id) => Self::no_number(&id),
-            ImportError::NoNamespace
-            | ImportError::Empty
-            | ImportError::Archive(_)
-            | ImportError::AllRefused(_) => Self::invalid(error.to_string()),
-        }
-    }
-}
-
-impl From<ZipImportError> for HttpFailure {
-    fn from(error: ZipImportError) -> Self {
-        match error {
-            ZipImportError::AllForbidden(_) => {
+            ImportFailure::Configuration(refusal) => refusal.into(),
+            ImportFailure::Node(error) => error.into(),
+            ImportFailure::NoId(id) => Self::no_number(&id),
+            ImportFailure::AllForbidden(_) => {
                 Self::text(StatusCode::FORBIDDEN, error.to_string()).with(Code::DENIED)
             }
-            ZipImportError::Other(error) => error.into(),
+            ImportFailure::NoNamespace
+            | ImportFailure::Empty
+            | ImportFailure::Archive(_)
+            | ImportFailure::AllRefused(_) => Self::invalid(error.to_string()),
         }
     }
 }
@@ -95,8 +86,8 @@ mod tests {
     #[test]
     fn the_cause_decides_the_status_of_a_refused_zip_file() {
         let entries = vec!["a: the rule of names: it cannot be read".to_owned()];
-        let refused = HttpFailure::from(ImportError::AllRefused(entries.clone()));
-        let forbidden = HttpFailure::from(ZipImportError::AllForbidden(entries));
+        let refused = HttpFailure::from(ImportFailure::AllRefused(entries.clone()));
+        let forbidden = HttpFailure::from(ImportFailure::AllForbidden(entries));
         assert_eq!(refused.status, StatusCode::BAD_REQUEST);
         assert_eq!(forbidden.status, StatusCode::FORBIDDEN);
     }

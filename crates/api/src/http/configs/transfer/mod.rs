@@ -7,8 +7,7 @@ use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Response};
 use rollcall_app::audit::Changed;
 use rollcall_app::configs::clone::CloneItem;
-use rollcall_app::configs::import::{Import, ImportError, ImportSummary};
-use rollcall_app::configs::import_zip::ZipImportError;
+use rollcall_app::configs::import::{Import, ImportFailure, ImportSummary};
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::import::archive::Fault;
@@ -137,13 +136,8 @@ pub(crate) async fn import(app: &HttpApp, params: &Params) -> Result<Reply, Http
         _ => namespace(params),
     };
     let done = import
-        .zip_file_with_cause(params.file("file").cloned(), to, app.application().scans())
+        .publish_zip(params.file("file").cloned(), to, app.application().scans())
         .await;
-    let done = match done {
-        Ok(done) => Ok(done),
-        Err(ZipImportError::Other(error)) => Err(error),
-        Err(error) => return Err(error.into()),
-    };
     reply(api, done, "import success")
 }
 
@@ -160,13 +154,13 @@ struct Copied {
 }
 
 impl Copied {
-    fn into_item(self) -> Result<CloneItem, ImportError> {
+    fn into_item(self) -> Result<CloneItem, ImportFailure> {
         let id = match &self.id {
             Value::String(text) => text.parse().ok(),
             number => number.as_u64(),
         };
         Ok(CloneItem {
-            id: id.ok_or_else(|| ImportError::NoId(self.id.to_string()))?,
+            id: id.ok_or_else(|| ImportFailure::NoId(self.id.to_string()))?,
             data_id: self.data_id,
             group: self.group,
         })
@@ -228,8 +222,8 @@ async fn clone_to(app: &HttpApp, params: &Params, target: Option<&str>) -> Resul
         };
         chosen.retain(|item| !item.as_ref().is_ok_and(is_elsewhere));
     }
-    match import.clone_to(target, chosen).await {
-        Err(ImportError::Empty) => Ok(nothing_written(EMPTY, EMPTY.message)),
+    match import.publish_clones(target, chosen).await {
+        Err(ImportFailure::Empty) => Ok(nothing_written(EMPTY, EMPTY.message)),
         done => reply(api, done, "Clone Completed Successfully"),
     }
 }
@@ -245,15 +239,15 @@ async fn complete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 }
 
 /// The reply to an import or a clone. `success` is its message in v1.
-fn reply(api: Api, done: Result<ImportSummary, ImportError>, success: &str) -> Result<Reply, HttpFailure> {
+fn reply(api: Api, done: Result<ImportSummary, ImportFailure>, success: &str) -> Result<Reply, HttpFailure> {
     let done = match done {
         Ok(done) => done,
-        Err(ImportError::NoNamespace) => return refuse(api, NO_NAMESPACE),
-        Err(ImportError::Empty) => return refuse(api, EMPTY),
-        Err(ImportError::Archive(fault @ Fault::NoZip)) => {
+        Err(ImportFailure::NoNamespace) => return refuse(api, NO_NAMESPACE),
+        Err(ImportFailure::Empty) => return refuse(api, EMPTY),
+        Err(ImportFailure::Archive(fault @ Fault::NoZip)) => {
             return refuse_with(api, EMPTY, &fault.to_string());
         }
-        Err(ImportError::Archive(fault @ (Fault::Metadata | Fault::WrongMetadata(..)))) => {
+        Err(ImportFailure::Archive(fault @ (Fault::Metadata | Fault::WrongMetadata(..)))) => {
             return refuse_with(api, METADATA, &fault.to_string());
         }
         Err(error) => return Err(error.into()),
