@@ -46,7 +46,7 @@ pub async fn overview(
 }
 
 fn counts(reports: &Reports<'_>) -> OverviewCounts {
-    let mut counts = reports.shared.counts.clone();
+    let mut counts = reports.shared.counts;
     if let Some(survey) = &reports.survey {
         counts.nodes = Some(survey.nodes.len());
         counts.nodes_up = Some(survey.nodes.iter().filter(|member| member.ready).count());
