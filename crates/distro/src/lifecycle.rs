@@ -173,8 +173,9 @@ impl Lifecycle {
         now.0 < self.providers_due.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn may_list_snapshot_rows(&self, now: Millis) -> bool {
-        now.0 < self.snapshot_rows_due.load(Ordering::Relaxed)
+    pub(crate) fn start_grace_end(&self) -> Millis {
+        let providers_due = self.providers_due.load(Ordering::Relaxed);
+        Millis(providers_due.max(self.snapshot_rows_due.load(Ordering::Relaxed)))
     }
 
     pub(crate) fn last_tick(&self) -> Millis {

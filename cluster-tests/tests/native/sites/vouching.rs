@@ -1,6 +1,7 @@
 //! Lists are current only if their sender can vouch for them.
 
 use std::fs;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::{Cluster, LinkState, eventually};
@@ -37,6 +38,30 @@ async fn dead_instances_of_a_disk_snapshot_never_top_up_live_ones() -> Result<()
             .await
             .expect("only the live instance");
         ensure!(lists["state"] == "current", "{lists}");
+        Ok(())
+    })
+    .await;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_member_that_restarts_keeps_the_grace_of_its_cluster() -> Result<()> {
+    let west = Site::start(with_grace(Cluster::builder(3), "10m")).await?;
+    west.stop().await;
+    west.resume().await;
+    // A node gives the same reason until it has asked the others, which takes at most 2 s.
+    let began = Instant::now();
+    eventually("three seconds without current lists", PATIENCE, || async {
+        let poll = west
+            .api()
+            .post("lists?namespace=prod", json!({"digests": []}))
+            .await?;
+        assert!(!poll["unready"].is_null(), "{poll}");
+        ensure!(
+            poll["unready"] == "providers" && began.elapsed() > Duration::from_secs(3),
+            "{poll}"
+        );
         Ok(())
     })
     .await;

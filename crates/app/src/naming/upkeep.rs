@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use futures_util::future::join;
+use futures_util::future::join3;
 use rollcall_api_types::naming::SeriesName;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::Override;
@@ -55,7 +55,6 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 app.serving_time().sample(is_ready, app.executor().now().mono);
                 if is_ready {
                     end_overrides(app.executor(), round);
-                    polls::watch_import(&app);
                 }
                 if round % EXPIRY_ROUNDS == 0 {
                     app.executor().with_node(|node, turn| {
@@ -82,7 +81,7 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 sleep(SAMPLE_PERIOD).await;
             }
         };
-        join(ending, sampling).await;
+        join3(ending, sampling, polls::keep_grace(&app)).await;
     })
 }
 

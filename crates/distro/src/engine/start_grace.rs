@@ -10,9 +10,10 @@ impl Engine {
         self.this.lifecycle.awaits_providers(now.mono)
     }
 
-    /// True for one grace after any cold start: lists may lack instances that live, or have dead ones of a disk snapshot.
-    pub fn is_in_start_grace(&self, now: Now) -> bool {
-        self.awaits_providers(now) || self.this.lifecycle.may_list_snapshot_rows(now.mono)
+    /// The monotonic end of the grace after a cold start, or 0. Until then lists may lack instances that live, or have dead ones
+    /// of a disk snapshot.
+    pub fn start_grace_end(&self) -> Millis {
+        self.this.lifecycle.start_grace_end()
     }
 
     /// The time in which all clients that live register again.

@@ -161,9 +161,9 @@ impl Reports {
         })
     }
 
-    /// True for one grace period after any start of the whole cluster, also with a disk snapshot.
-    pub fn is_in_start_grace(&self, now: Now) -> bool {
-        self.context.engine.is_in_start_grace(now)
+    /// The monotonic end of the grace period after a start of the whole cluster, or 0 if this node has joined a running one.
+    pub fn start_grace_end(&self) -> Millis {
+        self.context.engine.start_grace_end()
     }
 
     /// The time in which all providers that live register again.

@@ -61,8 +61,9 @@ pub(crate) struct SitePolls {
     pub(super) digests: Mutex<DigestCache>,
     pub(super) builders: WorkLimit,
     pub(super) refused: Count,
-    /// The monotonic time by which providers have registered after an import.
-    pub(super) import_grace_end: Mutex<Millis>,
+    /// The monotonic time by which providers have registered after an import, or after a start of the cluster that other
+    /// members have told of. `None` until those were asked.
+    pub(super) grace_end: Mutex<Option<Millis>>,
     /// The last polls of each reader, by namespace.
     readers: Mutex<BTreeMap<ReaderKey, BTreeMap<SmolStr, LastPolls>>>,
 }
@@ -83,7 +84,7 @@ impl SitePolls {
             digests: Mutex::default(),
             builders: WorkLimit::new(BUILDERS),
             refused: Count::default(),
-            import_grace_end: Mutex::default(),
+            grace_end: Mutex::default(),
             readers: Mutex::default(),
         });
         let weak = Arc::downgrade(&polls);

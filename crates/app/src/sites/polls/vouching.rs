@@ -1,12 +1,23 @@
 //! Whether this node vouches for its lists. It does when it has all that its cluster has, and all providers have had their
 //! time to register there. Its own callers get its lists in either case.
 
+use std::time::Duration;
+
 use rollcall_api_types::site_polls::ListsUnready;
 use rollcall_consensus::StoreProblem;
-use rollcall_node::rights::Identity;
+use rollcall_core::Millis;
+use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{Call, CallChannel, MemberState, Surface, Verb};
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
 
 use crate::application::Application;
+use crate::request::member_questions::{Question, ask_others};
+use crate::request::sender::Sender;
+use crate::store::leader_wait::RETRY_INTERVAL;
+
+/// Time between two checks whether an import is still awaited.
+const IMPORT_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// True while this node gives lists to its own callers.
 pub(super) fn serves(app: &Application) -> bool {
@@ -29,21 +40,50 @@ pub(super) fn doubt(app: &Application) -> Option<ListsUnready> {
     let now = app.executor().now();
     if !serves(app) || !node.is_confirmed() {
         Some(ListsUnready::Unconfirmed)
-    } else if node.reports.is_in_start_grace(now) {
+    } else if now.mono < node.reports.start_grace_end() {
         Some(ListsUnready::Providers)
     } else if awaits_import(app) || may_have_old_store(app) {
         Some(ListsUnready::Store)
     } else {
-        (now.mono < *app.site_polls().import_grace_end.lock()).then_some(ListsUnready::Providers)
+        let grace_end = *app.site_polls().grace_end.lock();
+        grace_end
+            .is_none_or(|end| now.mono < end)
+            .then_some(ListsUnready::Providers)
     }
 }
 
-/// Lets a grace period follow an import, before which providers may have had no accounts. Call this about twice a second while
-/// the node is ready.
-pub(crate) fn watch_import(app: &Application) {
-    let exec = app.executor();
-    if awaits_import(app) {
-        *app.site_polls().import_grace_end.lock() = exec.now().mono + exec.node().reports.longest_grace();
+/// Asks a member for how many more milliseconds it awaits providers.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct GraceLeft;
+
+impl Question for GraceLeft {
+    const NAME: &'static str = "providerGrace";
+    type Answer = u64;
+
+    async fn answer(self, app: &Application, _: Scope) -> u64 {
+        let exec = app.executor();
+        let noted = app.site_polls().grace_end.lock().unwrap_or_default();
+        let end = noted.max(exec.node().reports.start_grace_end());
+        end.since(exec.now().mono).0
+    }
+}
+
+/// Takes over a grace period that runs at other members, as a restart must not shorten it. Then lets one follow each import,
+/// before which providers may have had no accounts. Runs until it is dropped.
+pub(crate) async fn keep_grace(app: &Application) {
+    let (exec, grace_end) = (app.executor(), &app.site_polls().grace_end);
+    while !exec.node().is_ready() {
+        sleep(RETRY_INTERVAL).await;
+    }
+    let told = ask_others(app, &Sender::default(), GraceLeft).await;
+    let left = told.answers.iter().map(|(_, left)| *left).max();
+    let mut end = exec.now().mono + Millis(left.unwrap_or_default());
+    loop {
+        if exec.node().is_ready() && awaits_import(app) {
+            end = end.max(exec.now().mono + exec.node().reports.longest_grace());
+        }
+        *grace_end.lock() = Some(end);
+        sleep(IMPORT_CHECK_INTERVAL).await;
     }
 }
 
