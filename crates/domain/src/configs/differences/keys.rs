@@ -48,8 +48,10 @@ impl Keys {
     #[must_use]
     pub fn at(mut self, path: &str) -> Keys {
         let is_below = |own: &str| own.strip_prefix(path).is_some_and(is_at_level);
+        // JSON and TOML have a key with a dot in quotes.
+        let is_meant = |own: &str| is_below(own) || is_below(&own.replace('"', ""));
         self.values
-            .retain(|own, _| is_below(own) || is_below(in_any_document(own)));
+            .retain(|own, _| is_meant(own) || is_meant(in_any_document(own)));
         self
     }
 
@@ -82,4 +84,22 @@ pub(super) fn is_at_level(rest: &str) -> bool {
 pub(super) fn in_any_document(path: &str) -> &str {
     let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
     numbered.map_or(path, |(_, inner)| inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_with_a_dot_is_found_with_and_without_its_quotes() {
+        for (kind, text) in [
+            ("json", r#"{"a.b": 1, "a.bc": 2}"#),
+            ("toml", "\"a.b\" = 1\nc = 2"),
+        ] {
+            for path in ["a.b", "\"a.b\""] {
+                let keys = Keys::of(Typed { kind, text }).unwrap().at(path);
+                assert_eq!(keys.values.len(), 1, "{path} in {kind}");
+            }
+        }
+    }
 }
