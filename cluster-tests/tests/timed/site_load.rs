@@ -1,5 +1,5 @@
 //! Measures three nodes that read 100,000 instances or a deployment from another site, and prints each figure beside its target.
-//! Only wrong lists fail a test. All six nodes share the machine, and each connection between the sites has 100 Mbit/s.
+//! Only wrong lists and too many bytes fail a test. All six nodes share the machine, and each connection between the sites has 100 Mbit/s.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -136,6 +136,7 @@ async fn three_nodes_follow_a_deployment() -> Result<()> {
     println!(
         "  {n_polls} polls in {seconds:.0} s; {at_full_pace:.1} Mbit/s at one poll of each reader a second"
     );
+    ensure!(at_full_pace <= 6.0, "the polls take {at_full_pace:.1} Mbit/s");
 
     east.operate("fallbacks set -n prod --to prod@west").await?;
     let mut live =
