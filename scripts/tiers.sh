@@ -347,7 +347,7 @@ tier_chaos() {
   step scripts/chaos.sh --gray
   step scripts/chaos.sh --flood
   prepare_site_clients
-  ignored_tests --test long -- sites::floods::
+  ignored_tests --test long -- sites::floods:: swamped::
   step counted checker_finds_nodes_that_serve_too_early
 }
 

@@ -14,7 +14,7 @@ use crate::cpu_quota::CpuQuota;
 use crate::model::Service;
 use crate::node::Node;
 
-/// The time that a query shall wait on average.
+/// The time that a query shall wait on average, by default.
 const WANTED_WAIT: Duration = Duration::from_millis(1_500);
 /// Queries a second for which the quota of a node is chosen.
 const WANTED_RATE: f64 = 600.0;
@@ -36,6 +36,7 @@ pub struct Flood {
     /// CPU seconds of the node for one query.
     cost: f64,
     min_cores: f64,
+    wait: Duration,
 }
 
 impl Flood {
@@ -60,6 +61,7 @@ impl Flood {
             clients,
             query,
             min_cores: MIN_CORES,
+            wait: WANTED_WAIT,
         })
     }
 
@@ -67,6 +69,12 @@ impl Flood {
     #[must_use]
     pub fn with_min_cores(self, min_cores: f64) -> Self {
         Flood { min_cores, ..self }
+    }
+
+    /// For another average wait than 1.5 s.
+    #[must_use]
+    pub fn with_wait(self, wait: Duration) -> Self {
+        Flood { wait, ..self }
     }
 
     fn cores(&self) -> f64 {
@@ -78,7 +86,7 @@ impl Flood {
         CpuQuota::limit(node, self.cores())
     }
 
-    /// Keeps as many queries open as the node serves in [`WANTED_WAIT`]. Fails if they have waited much less.
+    /// Keeps as many queries open as the node serves in the wanted wait. Fails if they have waited much less.
     pub async fn run(self, duration: Duration) -> Result<()> {
         let end = Instant::now() + duration;
         // The node has other work too.
@@ -86,7 +94,7 @@ impl Flood {
         let mut open = FuturesUnordered::new();
         let mut waits: Vec<Duration> = Vec::new();
         while Instant::now() < end {
-            let n_wanted = (rate * WANTED_WAIT.as_secs_f64()) as usize;
+            let n_wanted = (rate * self.wait.as_secs_f64()) as usize;
             let n_open = n_wanted.clamp(MIN_OPEN, N_CONNECTIONS * OPEN_PER_CONNECTION);
             let mut clients = self.clients[..n_open.div_ceil(OPEN_PER_CONNECTION)]
                 .iter()
@@ -111,11 +119,7 @@ impl Flood {
             self.cores(),
             waits.len()
         );
-        ensure!(
-            mean > WANTED_WAIT / 2,
-            "the flood of {} was too weak",
-            self.address
-        );
+        ensure!(mean > self.wait / 2, "the flood of {} was too weak", self.address);
         Ok(())
     }
 

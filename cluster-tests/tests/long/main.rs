@@ -5,3 +5,4 @@ mod ecosystem;
 mod mirror;
 mod sites;
 mod soak;
+mod swamped;
