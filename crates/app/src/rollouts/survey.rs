@@ -39,7 +39,7 @@ pub(super) enum Probing {
     Preview,
     /// The health path at the chosen units, and the check URL.
     Chosen,
-    /// All of that.
+    /// The health path at both the current and the next canaries, and the check URL.
     Ahead,
 }
 

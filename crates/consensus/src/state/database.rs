@@ -19,7 +19,7 @@ use crate::parts::Change;
 use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
 use crate::state::deferred_texts::{self, DeferredTexts, NextRow};
 use crate::state::disk_rows::{Buffers, DiskRows, Moment, Reached, Unwritten};
-use crate::state::redb_file::{RedbFile, WriteError, begin, sort};
+use crate::state::redb_file::{RedbFile, WriteError, begin, classify};
 use crate::state::texts::{self, TextFile};
 use crate::state::write_buffer::{BufferedRows, WriteBuffer};
 use crate::state::{ROWS, machine};
@@ -404,14 +404,14 @@ impl Database {
     /// Writes the texts that [`Database::replace`] has left out of the same rows.
     pub(super) fn add_deferred_texts(&self, next: NextRow<'_>) -> Result<(), WriteError> {
         while self.texts.is_incomplete.load(Ordering::SeqCst) {
-            while self.move_texts().map_err(sort)? {}
+            while self.move_texts().map_err(classify)? {}
             let _moving = self.moving.lock();
-            let batch = deferred_texts::next_batch(&self.view()?, next, self.batch).map_err(sort)?;
+            let batch = deferred_texts::next_batch(&self.view()?, next, self.batch).map_err(classify)?;
             // A view of an earlier state may need another text under the same key.
             drop(self.viewing.write());
             match batch.is_empty() {
                 true => self.texts.is_incomplete.store(false, Ordering::SeqCst),
-                false => self.texts.write(&[], &batch).map_err(sort)?,
+                false => self.texts.write(&[], &batch).map_err(classify)?,
             }
         }
         Ok(())

@@ -16,7 +16,7 @@ use tracing::warn;
 
 use super::database::Database;
 use super::disk_rows::{self, Moment};
-use super::redb_file::{WriteError, sort};
+use super::redb_file::{WriteError, classify};
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
 
@@ -322,6 +322,6 @@ pub(super) fn chunk(
             ControlFlow::Break(())
         }
     });
-    read.map_err(sort)?;
+    read.map_err(classify)?;
     Ok((changes, last))
 }

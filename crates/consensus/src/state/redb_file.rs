@@ -48,8 +48,8 @@ fn storage_error(error: &RowsError) -> Option<&StorageError> {
     })
 }
 
-/// Says whether an error may go away.
-pub(super) fn sort(error: RowsError) -> WriteError {
+/// Tells transient disk errors from corruption.
+pub(super) fn classify(error: RowsError) -> WriteError {
     let error = match error.downcast::<WriteError>() {
         Ok(sorted) => return *sorted,
         Err(error) => error,
@@ -140,7 +140,7 @@ impl RedbFile {
         };
         drop(open);
         result.map_err(|error| {
-            let error = sort(error);
+            let error = classify(error);
             if let WriteError::Disk(error) = &error
                 && !error.is::<Reopened>()
             {
@@ -163,7 +163,7 @@ impl RedbFile {
             return self.work(restore, work);
         }
         let read = without_panic(|| work(&*self.with_overlay(restore)?));
-        read.unwrap_or_else(|panic| Err(panic.into())).map_err(sort)
+        read.unwrap_or_else(|panic| Err(panic.into())).map_err(classify)
     }
 
     fn with_overlay(

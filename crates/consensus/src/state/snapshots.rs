@@ -22,7 +22,7 @@ use tracing::{info, warn};
 
 use super::database::Database;
 use super::disk_rows::Moment;
-use super::redb_file::{WriteError, sort};
+use super::redb_file::{WriteError, classify};
 use super::snapshot_file::{self, SnapshotRows};
 use crate::damage::OpenError;
 use crate::raft_types::{Position, SnapshotMeta};
@@ -206,7 +206,7 @@ impl Snapshots {
     /// The first step of an installation. Returns the position of the snapshot.
     pub(super) fn install(&self, file: &File) -> Result<Option<Position>, WriteError> {
         // After a crash, the second step needs the file.
-        sync_directory_of(&self.received()).map_err(|error| sort(error.into()))?;
+        sync_directory_of(&self.received()).map_err(|error| classify(error.into()))?;
         let mut rows = rows_of(file)?;
         let reached = (rows.meta.last_log_id, rows.meta.last_membership.clone());
         self.database.replace(&reached, || rows.next())?;
@@ -228,5 +228,5 @@ impl Snapshots {
 
 fn rows_of(file: &File) -> Result<SnapshotRows, WriteError> {
     let rows = file.try_clone().and_then(SnapshotRows::read);
-    rows.map_err(|error| sort(error.into()))
+    rows.map_err(|error| classify(error.into()))
 }

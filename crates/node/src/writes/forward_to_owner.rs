@@ -29,7 +29,7 @@ impl Writes {
         let sees_the_same = forward.view == self.context.engine.view().number();
         let way = Way {
             hops: if sees_the_same { MAX_HOPS } else { forward.hops },
-            taken: Some(forward.time),
+            received_at: Some(forward.time),
             is_forwarded: true,
             ..Way::default()
         };
@@ -48,7 +48,7 @@ impl Writes {
             Err(WireError::NotReady | WireError::OverLimit) => return self.unanswered(to, job, turn),
             Err(WireError::Outdated(newest)) if job.way.is_own_and_prompt() => {
                 self.context.registry.clock().observe(newest);
-                job.way.taken = None;
+                job.way.received_at = None;
                 job.way.n_outdated += 1;
                 if job.way.n_outdated < MAX_OUTDATED {
                     job.tried.retain(|id| *id != to);
@@ -158,8 +158,8 @@ impl Writes {
         job.tried.push(to);
         job.way.hops += 1;
         let clock = self.context.registry.clock();
-        let time = job.way.taken.unwrap_or_else(|| clock.tick(turn.now));
-        job.way.taken = Some(time);
+        let time = job.way.received_at.unwrap_or_else(|| clock.tick(turn.now));
+        job.way.received_at = Some(time);
         let forward = Forward {
             view: view.number(),
             hops: job.way.hops,

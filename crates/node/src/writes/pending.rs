@@ -67,7 +67,7 @@ pub(super) struct Way {
     pub(super) hops: u8,
     /// Hybrid time when a member took the write from its client. `None` when this node took the write and has not
     /// forwarded it yet.
-    pub(super) taken: Option<u64>,
+    pub(super) received_at: Option<u64>,
     /// True when another member took the write from its client.
     pub(super) is_forwarded: bool,
     /// True when a member gave no usable reply. Then some time has passed since the client sent the write.
@@ -101,7 +101,7 @@ impl Way {
         if self.is_own_and_prompt() {
             None
         } else {
-            self.taken
+            self.received_at
         }
     }
 }

@@ -68,7 +68,7 @@ impl Writes {
         }
         self.forwards_repeated.add();
         let outer = std::mem::replace(&mut turn.by, job.by);
-        let _ = self.write(job.write, job.way.taken, turn);
+        let _ = self.write(job.write, job.way.received_at, turn);
         turn.by = outer;
     }
 
@@ -85,20 +85,21 @@ impl Writes {
         }
     }
 
+    /// `received_at`: the time of the hybrid logical clock at which a member got a forwarded write from its client.
     fn write(
         &self,
         write: HttpWrite,
-        taken: Option<u64>,
+        received_at: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<WriteDone, NodeError> {
         let registry = &self.context.registry;
         match write {
             HttpWrite::Register { service, instance } => {
-                self.register(&service, instance, taken, turn)?;
+                self.register(&service, instance, received_at, turn)?;
                 Ok(WriteDone::Ok)
             }
             HttpWrite::Deregister { service, target } => {
-                let done = self.deregister(&service, target.address(), taken, turn);
+                let done = self.deregister(&service, target.address(), received_at, turn);
                 done.map_err(|why| unwritten(why, &service))?;
                 Ok(WriteDone::Ok)
             }
@@ -109,7 +110,7 @@ impl Writes {
             } => {
                 let (row, rules) = (target.address(), self.context.write_rules());
                 let is_partial = !matches!(edit, OverrideEdit::Replace(_));
-                let done = registry.edit_override(&service, row, edit, rules, taken, turn);
+                let done = registry.edit_override(&service, row, edit, rules, received_at, turn);
                 if is_partial && matches!(done, Err(Unwritten::NoService | Unwritten::NoRow)) {
                     // A partial change of a missing row fails with the same error as a read of the row, as recorded of
                     // Nacos 2.5.1.
@@ -133,7 +134,7 @@ impl Writes {
                     return Ok(WriteDone::BeatUnknown { interval });
                 };
                 let interval = self.interval(&instance);
-                self.register(&service, instance, taken, turn)?;
+                self.register(&service, instance, received_at, turn)?;
                 Ok(WriteDone::BeatKnown { interval })
             }
         }
@@ -143,7 +144,7 @@ impl Writes {
         &self,
         service: &ServiceKey,
         instance: Instance,
-        taken: Option<u64>,
+        received_at: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<(), NodeError> {
         self.records.check_kind(service, Kind::Ephemeral)?;
@@ -151,7 +152,7 @@ impl Writes {
         let checked = self.context.write_rules().check_size(&instance);
         checked.map_err(NodeError::AboveLimit)?;
         let registry = &self.context.registry;
-        let done = registry.register_beat_row(service, instance, taken, turn);
+        let done = registry.register_beat_row(service, instance, received_at, turn);
         done.map_err(|why| unwritten(why, service))
     }
 
@@ -160,18 +161,18 @@ impl Writes {
         &self,
         service: &ServiceKey,
         address: RowAddress<'_>,
-        taken: Option<u64>,
+        received_at: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<(), Unwritten> {
         let registry = &self.context.registry;
-        if registry.deregister_beat_row(service, address, taken, turn)? {
+        if registry.deregister_beat_row(service, address, received_at, turn)? {
             return Ok(());
         }
         let row = registry
             .target(service, address)
             .unwrap_or_else(|| address.row_key());
         match self.deregistrations.may_exist(service, &row) {
-            true => registry.deregister_unknown_row(service, &row, taken, turn),
+            true => registry.deregister_unknown_row(service, &row, received_at, turn),
             false => Ok(()),
         }
     }
