@@ -1,6 +1,7 @@
 //! The cause of the state of an instance, and the advice, in words.
 
 use rollcall_api_types::events::{Advice, Cause, ExplainedState, InstanceExplanation};
+use rollcall_core::model::host;
 use rollcall_settings::address::join;
 
 use super::wording::author;
@@ -88,6 +89,7 @@ pub(super) fn advice(instance: &InstanceExplanation) -> Option<String> {
         Advice::CheckCrash => format!("check whether the process at {ip} has crashed or was killed, or a proxy has dropped the connection."),
         Advice::CheckHang => format!("check whether the process at {ip} hangs, as in a long GC pause, or its machine or network is down."),
         Advice::CheckHeartbeats => format!("check that the process at {ip} runs, and that it reaches the nodes over HTTP."),
+        Advice::CheckPort if host::ip_of(ip).is_none() => format!("check that the nodes can look up the name {ip}, that {address} listens, and that they can reach it."),
         Advice::CheckPort => format!("check that {address} listens, and that the nodes can reach it."),
         Advice::CheckServerList => format!("check that the application at {ip} runs, and that it has the addresses of all nodes."),
         Advice::CheckMembers => "see `rollcall members`, and check that the client knows the other nodes.".into(),

@@ -488,6 +488,19 @@ mod tests {
     }
 
     #[test]
+    fn a_failed_check_of_a_host_name_may_be_a_failed_lookup() {
+        for (ip, names_lookup) in [("db.example", true), ("10.0.0.7", false), ("::1", false)] {
+            let instance = json!({
+                "service": {"name": "db"}, "ip": ip, "port": 80, "cluster": "DEFAULT",
+                "state": "unhealthy", "cause": "probe", "events": [],
+            });
+            let lines = about_instance(&serde_json::from_value(instance).unwrap(), true);
+            let text: String = lines.into_iter().map(|(_, line)| line).collect();
+            assert_eq!(text.contains("look up the name"), names_lookup, "{text}");
+        }
+    }
+
+    #[test]
     fn an_instance_that_is_up_again_shows_its_last_outage() {
         let event = |(kind, cause)| {
             json!({
