@@ -116,8 +116,8 @@ mod backups {
     use crate::backup::accounts::AccountRestore;
     use crate::backup::restore::{Restore, RestoreError};
 
-    #[doc(hidden)]
     impl Restore<'_> {
+        #[doc(hidden)]
         pub async fn write_all(&self, items: Vec<Known>) -> Result<(), RestoreError> {
             let accounts = AccountRestore::begin(self.0, &items, false).await?;
             self.write_part(items, &accounts).await
@@ -199,12 +199,13 @@ pub(crate) mod imports {
         }
     }
 
-    #[doc(hidden)]
     impl Import<'_> {
+        #[doc(hidden)]
         pub async fn run(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportError> {
             self.publish_all(items).await.map_err(former)
         }
 
+        #[doc(hidden)]
         pub async fn clone_to(
             &self,
             to: &str,
@@ -214,6 +215,7 @@ pub(crate) mod imports {
             self.publish_clones(to, chosen).await.map_err(former)
         }
 
+        #[doc(hidden)]
         pub async fn zip_file(
             &self,
             file: Option<Bytes>,
@@ -223,6 +225,7 @@ pub(crate) mod imports {
             self.publish_zip(file, to, scans).await.map_err(former)
         }
 
+        #[doc(hidden)]
         pub async fn zip_file_with_cause(
             &self,
             file: Option<Bytes>,

@@ -12,12 +12,12 @@ pub struct SiteResponse {
     pub body: Vec<u8>,
 }
 
-#[doc(hidden)]
 impl SiteClient {
     /// [`SiteClient::send`] without headers.
     ///
     /// # Errors
     /// The same.
+    #[doc(hidden)]
     pub fn post(
         &self,
         url: String,
