@@ -22,11 +22,10 @@ impl Phrase {
             .rev()
             .all(|word| lower.contains(word))
             .then(|| Keys::of(content).ok());
-        // JSON and TOML have a key with a dot in quotes.
         let lines = keys
             .flatten()
             .unwrap_or_default()
-            .lines_where(&|path| self.is_in(&path.replace('"', "")));
+            .lines_where(&|path| self.is_in(path));
         self.lines_with(content.text, &BTreeSet::from_iter(lines), last)
     }
 }

@@ -1,5 +1,7 @@
 //! The keys of one text, and why a text may have none.
 
+use std::borrow::Cow;
+
 use super::tree::Values;
 use super::{Typed, properties, toml, yaml};
 use crate::configs::line_search::plain;
@@ -48,16 +50,15 @@ impl Keys {
     #[must_use]
     pub fn at(mut self, path: &str) -> Keys {
         let is_below = |own: &str| own.strip_prefix(path).is_some_and(is_at_level);
-        // JSON and TOML have a key with a dot in quotes.
-        let is_meant = |own: &str| is_below(own) || is_below(&own.replace('"', ""));
+        let is_meant = |own: &str| is_below(own) || is_below(&unquoted(own));
         self.values
             .retain(|own, _| is_meant(own) || is_meant(in_any_document(own)));
         self
     }
 
-    /// The lines of the values whose path is wanted.
+    /// The lines of the values whose path, without its quotes, is wanted.
     pub(in crate::configs) fn lines_where(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<usize> {
-        let wanted = self.values.iter().filter(|(path, _)| is_wanted(path));
+        let wanted = self.values.iter().filter(|(path, _)| is_wanted(&unquoted(path)));
         wanted.map(|(_, (_, line))| *line).collect()
     }
 }
@@ -73,6 +74,14 @@ pub(super) fn read(kind: &str, text: &str) -> Result<Values, KeysError> {
     };
     syntax::check(kind, text).map_err(|_| KeysError::Syntax)?;
     read(text).ok_or(KeysError::Structure)
+}
+
+/// A path as people type it. JSON and TOML have a key with a dot in quotes.
+fn unquoted(path: &str) -> Cow<'_, str> {
+    match path.contains('"') {
+        true => path.replace('"', "").into(),
+        false => path.into(),
+    }
 }
 
 /// True when the rest of a path does not begin in the middle of a key.

@@ -73,9 +73,8 @@ impl Tree {
             Contents::Map(entries) => {
                 let dot = if path.is_empty() { "" } else { "." };
                 let mut entries = entries.iter();
-                return entries.try_for_each(|(key, value)| {
-                    value.flatten(&format!("{path}{dot}{key}"), values, budget)
-                });
+                return entries
+                    .try_for_each(|(key, value)| value.flatten(&[path, dot, key].concat(), values, budget));
             }
         };
         budget.pay(text.len())?;

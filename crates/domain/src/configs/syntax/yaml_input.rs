@@ -71,6 +71,29 @@ impl Input for TightComments<'_> {
     fn slice_bytes(&self, start: usize, end: usize) -> Option<&str> {
         self.input.slice_bytes(start, end)
     }
+
+    // The trait has defaults for the rest, but they read letter by letter.
+
+    fn next_is_blank_or_breakz(&self) -> bool {
+        self.input.next_is_blank_or_breakz()
+    }
+
+    fn skip_while_blank(&mut self) -> usize {
+        self.input.skip_while_blank()
+    }
+
+    fn fetch_plain_scalar_chunk(
+        &mut self,
+        out: &mut String,
+        count: usize,
+        is_in_brackets: bool,
+    ) -> (bool, usize) {
+        self.input.fetch_plain_scalar_chunk(out, count, is_in_brackets)
+    }
+
+    fn skip_plain_scalar_chunk(&mut self, count: usize, is_in_brackets: bool) -> (bool, usize) {
+        self.input.skip_plain_scalar_chunk(count, is_in_brackets)
+    }
 }
 
 impl<'a> BorrowedInput<'a> for TightComments<'a> {
