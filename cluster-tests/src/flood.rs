@@ -86,6 +86,18 @@ impl Flood {
         CpuQuota::limit(node, self.cores())
     }
 
+    /// Limits each node for its flood, and runs all floods at once. The limits hold until the result is dropped.
+    pub async fn run_limited(
+        floods: Vec<Flood>,
+        nodes: &[Node],
+        duration: Duration,
+    ) -> Result<Vec<CpuQuota>> {
+        let quotas = floods.iter().zip(nodes).map(|(flood, node)| flood.limit(node));
+        let quotas = quotas.collect::<Result<Vec<_>>>()?;
+        try_join_all(floods.into_iter().map(|flood| flood.run(duration))).await?;
+        Ok(quotas)
+    }
+
     /// Keeps as many queries open as the node serves in the wanted wait. Fails if they have waited much less.
     pub async fn run(self, duration: Duration) -> Result<()> {
         let end = Instant::now() + duration;

@@ -53,9 +53,7 @@ async fn live_instances_stay_healthy_and_idle_members_expire_the_dead_ones() -> 
             .enumerate()
             .map(|(n, service)| beat(nodes, n, service));
         let failure = async {
-            let quotas = floods.iter().zip(nodes).map(|(flood, node)| flood.limit(node));
-            let quotas = quotas.collect::<Result<Vec<_>>>()?;
-            try_join_all(floods.into_iter().map(|flood| flood.run(FLOOD_DURATION))).await?;
+            let quotas = Flood::run_limited(floods, nodes, FLOOD_DURATION).await?;
             lack_dead_instances(&nodes[n_flooded..], &services).await?;
             drop(quotas);
             sleep(AFTERMATH).await;

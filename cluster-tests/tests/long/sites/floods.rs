@@ -6,7 +6,6 @@ use anyhow::{Result, ensure};
 use cluster_tests::Service;
 use cluster_tests::flood::Flood;
 use cluster_tests::two_sites::{DataCentre, TwoSites};
-use futures_util::future::try_join_all;
 
 use super::stage::{NAMESPACE, Stage, step};
 
@@ -43,12 +42,7 @@ async fn flood(site: &DataCentre, service: &Service) -> Result<()> {
     for node in site.cluster.nodes() {
         floods.push(Flood::prepare(node, service, Some(&site.token)).await?);
     }
-    let quotas = floods
-        .iter()
-        .zip(site.cluster.nodes())
-        .map(|(flood, node)| flood.limit(node));
-    let _quotas = quotas.collect::<Result<Vec<_>>>()?;
-    try_join_all(floods.into_iter().map(|flood| flood.run(FLOOD_DURATION))).await?;
+    Flood::run_limited(floods, site.cluster.nodes(), FLOOD_DURATION).await?;
     Ok(())
 }
 
