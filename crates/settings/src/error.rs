@@ -101,8 +101,10 @@ pub enum ValueError {
     #[error("a line break begins another key, so write each key on one line. As it is, the value {0}")]
     WrappedKey(Box<ValueError>),
     /// A key for tokens is refused.
-    #[error(transparent)]
-    TokenKey(#[from] TokenKeyError),
+    #[error(
+        "{0}. A first key locks running applications out, unless it follows this word and a comma: `generated,KEY`"
+    )]
+    TokenKey(TokenKeyError),
     /// A key for secrets is refused.
     #[error(transparent)]
     EncryptionKey(#[from] KeyError),
@@ -115,4 +117,10 @@ pub enum ValueError {
     /// A mode of the syntax check is refused.
     #[error(transparent)]
     SyntaxMode(#[from] UnknownMode),
+}
+
+impl From<TokenKeyError> for ValueError {
+    fn from(rule: TokenKeyError) -> Self {
+        ValueError::TokenKey(rule)
+    }
 }

@@ -95,3 +95,19 @@ fn audit_size(text: &str) -> Result<usize, ValueError> {
 pub(crate) fn encryption_keys(text: &str) -> Result<EncryptionKeys, ValueError> {
     Ok(EncryptionKeys::read(text)?)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_misspelt_word_in_token_keys_is_answered_with_the_right_form() {
+        const KEY: &str = "q8Zr1vXk0bT5mNw3LhY7uJd2sCf9GpA4eRi6oKx+VQM=";
+        assert!(token_keys(&format!("Generated, {KEY}")).is_ok());
+        for start in ["generate,", "generated ", "generated;"] {
+            let message = token_keys(&format!("{start}{KEY}")).unwrap_err().to_string();
+            assert!(message.contains("`generated,KEY`"), "{message}");
+            assert!(!message.contains(KEY), "{message}");
+        }
+    }
+}
