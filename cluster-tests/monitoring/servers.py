@@ -76,7 +76,7 @@ def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
     flags = ["--members", ",".join(nodes), "--memory-limit", "4GiB", "--dns-port", "0"]
     flags += ["--tls", "optional", "--tls-certificate", "certificate", "--tls-key", "key"]
     (work / "token").write_text(OPERATOR_TOKEN)
-    flags += ["--operator-token-file", "token"]
+    flags += ["--operator-token-file", "token", "--cluster-secret", "secret of the monitored nodes"]
     commands = [[program, "--bind", node.split(":")[0], "--advertise", node, *flags] for node in nodes]
     commands.append([program, "--bind", site.split(":")[0], "--advertise", site, "--data-dir", "site"])
     commands.append(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb"])
