@@ -77,6 +77,18 @@ impl<'a> Applications<'a> {
         Ok(())
     }
 
+    /// Waits until each node has polled these pods of the other site. A group without callers borrows them.
+    async fn have_polled(&self, other: &str, first_port: u16) -> Result<()> {
+        let rule = format!("fallbacks set -n prod -g POLLED --to prod/DEFAULT_GROUP@{other}");
+        self.site.operate(&rule).await?;
+        for service in services() {
+            self.site
+                .lists(&service.group("POLLED"), &addresses(first_port))
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Drains the site, replaces its pods one by one, and undoes the drain.
     async fn maintain(&mut self, old: u16, remote: u16, new: u16) -> Result<()> {
         self.have_held(&[old]).await?;
@@ -110,6 +122,7 @@ async fn each_list_has_one_whole_site_while_both_are_drained_in_turn() -> Result
     .await;
     step("the sites read each other", sites.link(&[NAMESPACE])).await;
     step("west is maintained", west.maintain(9000, 7000, 9100)).await;
+    step("east has polled the new pods", east.have_polled("west", 9100)).await;
     step("east is maintained", east.maintain(7000, 9100, 7100)).await;
     west.have_held(&[9000, 7000, 9100]).await
 }
