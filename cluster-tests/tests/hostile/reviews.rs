@@ -92,12 +92,6 @@ async fn control_characters_in_notes_stay_text_and_reach_no_terminal() -> Result
     let (node, note) = (cluster.node(0), "a\u{1b}[2J\r\nforged\0\u{9b}\u{202e}\"z");
     let body = json!({"content": note.replace('\n', ""), "baseVersion": version, "note": note});
     let proposal = send(&user, PROPOSAL, &body).await?.json()?;
-    // A long poll counts as a listener for some seconds after its response.
-    let poll = user.request(Method::POST, "/nacos/v1/cs/configs/listener");
-    let poll = poll.form(&[("Listening-Configs", "c\u{2}DEFAULT_GROUP\u{2}\u{1}")]);
-    assert_eq!(user.send(poll).await?.status, 200);
-    let rollout = send(&user, ROLLOUT, &body).await?.json()?;
-    assert_eq!([&proposal["note"], &rollout["note"]], [note; 2]);
 
     let id = proposal["id"].as_str().context("no id")?;
     let prints = async |command: &str| {
@@ -120,6 +114,12 @@ async fn control_characters_in_notes_stay_text_and_reach_no_terminal() -> Result
         send(&user, &rejection, json!({"remark": note})).await?.status,
         204
     );
+    // A long poll counts as a listener for some seconds after its response.
+    let poll = user.request(Method::POST, "/nacos/v1/cs/configs/listener");
+    let poll = poll.form(&[("Listening-Configs", "c\u{2}DEFAULT_GROUP\u{2}\u{1}")]);
+    assert_eq!(user.send(poll).await?.status, 200);
+    let rollout = send(&user, ROLLOUT, &body).await?.json()?;
+    assert_eq!([&proposal["note"], &rollout["note"]], [note; 2]);
     prints("config rollout promote c").await?;
     for command in ["config history c", "events"] {
         let printed = prints(command).await?;
