@@ -316,8 +316,6 @@ impl Process {
         let ticking = ticks::start(&exec, peers_stop.clone());
         let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
-        let grace = SUPERVISOR.service("the grace of providers", sites::keep_grace(application.clone()));
-        tasks.spawn(stop.clone().run_until_cancelled_owned(grace));
         let retention = retain_operator_data(application.clone(), withheld);
         let retention = SUPERVISOR.service("the retention of operator data", retention);
         tasks.spawn(stop.clone().run_until_cancelled_owned(retention));

@@ -7,4 +7,4 @@ pub(crate) mod polls;
 pub mod report;
 
 pub use drains::{end_drain, list_drains, set_drain};
-pub use polls::{Accepted, EncodedLists, keep_grace, respond_to_poll, save_lists, save_lists_in};
+pub use polls::{Accepted, EncodedLists, respond_to_poll, save_lists, save_lists_in};

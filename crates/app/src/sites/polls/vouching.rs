@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use rollcall_api_types::site_polls::ListsUnready;
 use rollcall_consensus::StoreProblem;
 use rollcall_core::Millis;
@@ -71,12 +70,7 @@ impl Question for GraceLeft {
 
 /// Takes over a grace period that runs at other members, as a restart must not shorten it. Then lets one follow each import,
 /// before which providers may have had no accounts. Runs until it is dropped.
-#[inline(never)]
-pub fn keep_grace(app: Application) -> BoxFuture<'static, ()> {
-    Box::pin(async move { follow_grace(&app).await })
-}
-
-async fn follow_grace(app: &Application) {
+pub(crate) async fn keep_grace(app: &Application) {
     let (exec, grace_end) = (app.executor(), &app.site_polls().grace_end);
     while !exec.node().is_ready() {
         sleep(RETRY_INTERVAL).await;
