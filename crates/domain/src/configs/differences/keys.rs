@@ -65,15 +65,15 @@ impl Keys {
 
 /// The values of a text that has no byte order mark.
 pub(super) fn read(kind: &str, text: &str) -> Result<Values, KeysError> {
-    let read = match kind {
-        "yaml" => yaml::of_yaml,
-        "json" => yaml::of_json,
-        "toml" => toml::values,
-        "properties" => properties::values,
+    let checked = |read: fn(&str) -> Option<Values>| syntax::check(kind, text).map(|()| read(text));
+    let values = match kind {
+        "yaml" => yaml::of_yaml(text),
+        "json" => checked(yaml::of_json),
+        "toml" => checked(toml::values),
+        "properties" => checked(properties::values),
         _ => return Err(KeysError::Format),
     };
-    syntax::check(kind, text).map_err(|_| KeysError::Syntax)?;
-    read(text).ok_or(KeysError::Structure)
+    values.map_err(|_| KeysError::Syntax)?.ok_or(KeysError::Structure)
 }
 
 /// A path as people type it. JSON and TOML have a key with a dot in quotes.
@@ -98,6 +98,30 @@ pub(super) fn in_any_document(path: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn of_yaml(text: &str) -> Result<Values, KeysError> {
+        Keys::of(Typed { kind: "yaml", text }).map(|keys| keys.values)
+    }
+
+    #[test]
+    fn a_syntax_error_counts_also_after_a_value_without_a_key() {
+        assert_eq!(of_yaml("alone\n---\na: 1\n"), Err(KeysError::Structure));
+        assert_eq!(of_yaml("alone\n---\na: 1\na: 2\n"), Err(KeysError::Syntax));
+    }
+
+    #[test]
+    fn a_text_that_the_parser_gives_up_on_has_no_keys_from_its_first_document() {
+        let text = format!("a: 1\n---\nb: {}{}\n", "[".repeat(5_000), "]".repeat(5_000));
+        assert_eq!(syntax::check("yaml", &text), Ok(()));
+        assert_eq!(of_yaml(&text), Err(KeysError::Structure));
+    }
+
+    #[test]
+    fn a_line_separator_stays_in_its_value_and_begins_no_line() {
+        let values = of_yaml("a: 'x\u{2028} y'\nb: 1\n").unwrap();
+        assert_eq!(values["a"], ("x\u{2028} y".to_owned(), 1));
+        assert_eq!(values["b"], ("1".to_owned(), 2));
+    }
 
     #[test]
     fn a_key_with_a_dot_is_found_with_and_without_its_quotes() {

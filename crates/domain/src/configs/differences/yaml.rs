@@ -6,8 +6,9 @@ use std::rc::Rc;
 use granit_parser::{Event, Parser, ScalarStyle};
 
 use super::tree::{Budget, Contents, Tree, Values, literal_key, string};
-use crate::configs::syntax::json_comments;
+use crate::configs::line_search::plain;
 use crate::configs::syntax::yaml_input::TightComments;
+use crate::configs::syntax::{SyntaxError, json_comments, yaml};
 
 /// A mapping or a list whose end has not come yet. Keys and values of a mapping take turns.
 struct Open {
@@ -17,36 +18,67 @@ struct Open {
     items: Vec<Rc<Tree>>,
 }
 
-pub(super) fn of_yaml(text: &str) -> Option<Values> {
-    values(text, false)
+/// Checks the syntax in the same pass. `None`: the text is valid, but has no path for each value.
+pub(super) fn of_yaml(text: &str) -> Result<Option<Values>, SyntaxError> {
+    let mut reader = Some(Reader::new(false));
+    yaml::check_and_visit(&plain(text), &mut |event, line| {
+        reader.take_if(|reader| reader.take(event, line).is_none());
+    })?;
+    Ok(reader.and_then(Reader::finish))
 }
 
 pub(super) fn of_json(text: &str) -> Option<Values> {
-    values(&json_comments::blanked(text), true)
+    let mut reader = Reader::new(true);
+    for next in Parser::new(TightComments::new(&json_comments::blanked(text))) {
+        let (event, span) = next.ok()?;
+        reader.take(&event, span.start.line())?;
+    }
+    reader.finish()
 }
 
-fn values(text: &str, is_json: bool) -> Option<Values> {
-    let (mut values, mut budget, mut n_documents) = (Values::new(), Budget::new(), 0);
-    let (mut open, mut anchors) = (Vec::<Open>::new(), HashMap::<usize, Rc<Tree>>::new());
-    for next in Parser::new(TightComments::new(text)) {
-        let (event, span) = next.ok()?;
-        let (mut anchor, line) = (event.anchor_id().unwrap_or_default(), span.start.line());
-        budget.pay(0)?;
-        let tree = match &event {
+/// Collects the values from the events of a text.
+struct Reader {
+    is_json: bool,
+    values: Values,
+    budget: Budget,
+    n_documents: usize,
+    open: Vec<Open>,
+    anchors: HashMap<usize, Rc<Tree>>,
+    has_ended: bool,
+}
+
+impl Reader {
+    fn new(is_json: bool) -> Self {
+        Reader {
+            is_json,
+            values: Values::new(),
+            budget: Budget::new(),
+            n_documents: 0,
+            open: Vec::new(),
+            anchors: HashMap::new(),
+            has_ended: false,
+        }
+    }
+
+    /// Takes the next event, which begins in this line. `None`: the text has no values.
+    fn take(&mut self, event: &Event<'_>, line: usize) -> Option<()> {
+        let mut anchor = event.anchor_id().unwrap_or_default();
+        self.budget.pay(0)?;
+        let tree = match event {
             Event::MappingStart { .. } | Event::SequenceStart { .. } => {
-                open.push(Open {
+                self.open.push(Open {
                     anchor,
                     line,
                     is_mapping: matches!(event, Event::MappingStart { .. }),
                     items: Vec::new(),
                 });
-                continue;
+                return Some(());
             }
             Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
-                let closed = open.pop()?;
+                let closed = self.open.pop()?;
                 anchor = closed.anchor;
                 let contents = match closed.is_mapping {
-                    true => Contents::Map(mapping(&closed.items, is_json, &mut budget)?),
+                    true => Contents::Map(mapping(&closed.items, self.is_json, &mut self.budget)?),
                     false => Contents::List(closed.items),
                 };
                 Tree::new(contents, closed.line)?
@@ -54,11 +86,12 @@ fn values(text: &str, is_json: bool) -> Option<Values> {
             Event::Scalar {
                 value, style, tag, ..
             } => {
-                let is_key = open
+                let is_key = self
+                    .open
                     .last()
                     .is_some_and(|open| open.is_mapping && open.items.len() % 2 == 0);
                 let text = match (is_key, matches!(style, ScalarStyle::Plain { .. }), tag) {
-                    (true, ..) if is_json => literal_key(value),
+                    (true, ..) if self.is_json => literal_key(value),
                     (true, ..) => value.to_string(),
                     (_, _, Some(tag)) => format!("{tag} {value}"),
                     (_, true, _) if matches!(&**value, "" | "~") => "null".to_owned(),
@@ -69,25 +102,32 @@ fn values(text: &str, is_json: bool) -> Option<Values> {
             }
             Event::Alias { anchor_id, .. } => {
                 anchor = 0;
-                anchors.get(anchor_id)?.clone()
+                self.anchors.get(anchor_id)?.clone()
             }
-            _ => continue,
+            _ => {
+                self.has_ended = matches!(event, Event::StreamEnd { .. });
+                return Some(());
+            }
         };
         if anchor != 0 {
-            anchors.insert(anchor, tree.clone());
+            self.anchors.insert(anchor, tree.clone());
         }
-        match (open.last_mut(), &tree.contents) {
+        match (self.open.last_mut(), &tree.contents) {
             (Some(open), _) => open.items.push(tree),
             (None, Contents::Scalar(text)) if text == "null" => {} // An empty document.
             (None, Contents::Scalar(_)) => return None,
             (None, _) => {
-                n_documents += 1;
-                let path = (n_documents > 1).then(|| format!("#{n_documents}"));
-                tree.flatten(&path.unwrap_or_default(), &mut values, &mut budget)?;
+                self.n_documents += 1;
+                let path = (self.n_documents > 1).then(|| format!("#{}", self.n_documents));
+                tree.flatten(&path.unwrap_or_default(), &mut self.values, &mut self.budget)?;
             }
         }
+        Some(())
     }
-    Some(values)
+
+    fn finish(self) -> Option<Values> {
+        self.has_ended.then_some(self.values)
+    }
 }
 
 /// Own keys count before merged ones, and earlier merged ones before later ones.

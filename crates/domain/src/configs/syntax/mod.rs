@@ -10,7 +10,7 @@ pub(crate) mod json_comments;
 mod odd_spaces;
 pub(crate) mod properties;
 mod xml;
-mod yaml;
+pub(crate) mod yaml;
 pub(crate) mod yaml_input;
 mod yaml_nodes;
 

@@ -14,23 +14,47 @@ const OTHER_BREAKS: [char; 3] = ['\u{85}', '\u{2028}', '\u{2029}'];
 const TAB: &str = "a tab is not allowed here; use spaces";
 const ESCAPE: &str = r"unknown escape in double quotes; write a backslash as \\, or use single quotes";
 
+type Visitor<'a> = &'a mut dyn FnMut(&Event<'_>, usize);
+
 pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
-    if text.contains(OTHER_BREAKS) {
-        return check(&text.replace(OTHER_BREAKS, "\n"));
+    match text.contains(OTHER_BREAKS) {
+        true => check_events(&text.replace(OTHER_BREAKS, "\n"), &mut |_, _| {}),
+        false => check_events(text, &mut |_, _| {}),
     }
+}
+
+/// As [`check`], for a caller that needs the events too, which saves it a second parse. It gets each event with its line.
+/// The end of the stream comes only if the whole text has been read.
+pub(crate) fn check_and_visit(text: &str, visit: Visitor<'_>) -> Result<(), SyntaxError> {
+    if !text.contains(OTHER_BREAKS) {
+        return check_events(text, visit);
+    }
+    // The check sees other lines and values than the author has written.
+    check(text)?;
+    for (event, span) in events(text).map_while(Result::ok) {
+        visit(&event, span.start.line());
+    }
+    Ok(())
+}
+
+fn events(text: &str) -> impl Iterator<Item = Result<(Event<'_>, Span), ScanError>> {
+    let options = granit_parser::options! {
+        bom_inside_document_as_content: true,
+        block_scalar_indent_at_least_one: true,
+        emit_anchor_events: true,
+    };
+    Parser::with_options(TightComments::new(text), options).take(EVENTS)
+}
+
+fn check_events(text: &str, visit: Visitor<'_>) -> Result<(), SyntaxError> {
     let is_forbidden =
         |c: char| (c.is_control() && c != '\t' && c != '\n') || c == '\u{fffe}' || c == '\u{ffff}';
     if let Some((offset, character)) = text.char_indices().find(|(_, c)| is_forbidden(*c)) {
         let cause = format!("the character {} is not allowed", Character(Some(character)));
         return Err(SyntaxError::at(text, offset, cause));
     }
-    let options = granit_parser::options! {
-        bom_inside_document_as_content: true,
-        block_scalar_indent_at_least_one: true,
-        emit_anchor_events: true,
-    };
     let (mut nodes, mut tabs) = (Nodes::default(), Tabs::new(text));
-    for next in Parser::with_options(TightComments::new(text), options).take(EVENTS) {
+    for next in events(text) {
         let (event, span) = match next {
             Ok(next) => next,
             Err(error) => return fault(text, &error).map_or(Ok(()), Err),
@@ -59,6 +83,7 @@ pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
                 false => error,
             }
         })?;
+        visit(&event, span.start.line());
     }
     Ok(())
 }
