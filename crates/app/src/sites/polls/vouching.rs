@@ -103,3 +103,33 @@ fn may_have_old_store(app: &Application) -> bool {
         || status.behind
         || (status.typed_problems.contains(&StoreProblem::NoLeader) && may_others_write())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use rollcall_node::{Node, NodeConfig};
+    use rollcall_platform::clock::Clock;
+    use rollcall_runtime::executor::Executor;
+    use tokio::time::timeout;
+
+    use super::*;
+    use crate::naming::upkeep;
+
+    /// A program written against 0.6.0 starts no other task for it.
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_runs_only_the_upkeep_comes_to_vouch_for_its_lists() {
+        let (address, clock) = ("127.0.0.1:8848", Clock::start());
+        let node = Node::new(NodeConfig::new(address, &[address], 1), 1, clock.now());
+        let app = Application::alone(Executor::new(Arc::new(node), clock, None));
+        tokio::spawn(upkeep::run(app.clone()));
+        let vouching = async {
+            while doubt(&app).is_some() {
+                app.executor().with_node(|node, turn| node.tick(turn));
+                sleep(RETRY_INTERVAL).await;
+            }
+        };
+        let waited = timeout(Duration::from_secs(600), vouching).await;
+        assert!(waited.is_ok(), "it still doubts: {:?}", doubt(&app));
+    }
+}
