@@ -13,10 +13,12 @@
 //! members          who is there, who lives, who owns what
 //! lifecycle, identity, log   this member
 //! ```
-//! Lock order: one link, then the start or the member table, then the orphans, then the registry's locks, then the
+//! Lock order: one link, then the member table, then the start, then the orphans, then the registry's locks, then the
 //! log's.
 
 pub(crate) mod changes;
+#[cfg(test)]
+mod interleaving_tests;
 mod operator_data;
 mod start_grace;
 

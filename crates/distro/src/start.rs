@@ -296,7 +296,6 @@ impl Start {
 
     /// Serves nothing until the log of every member that lives has been followed to its end again.
     pub(crate) fn catch_up(&self, now: Millis) {
-        self.lifecycle.catch_up();
         for peer in self.peers.all().values() {
             peer.inbound.lock().distrust();
         }
@@ -305,6 +304,8 @@ impl Start {
         loading.is_barred = false;
         // Load everything again: this member has never heard of rows that were published and left as orphans meanwhile.
         loading.restart();
+        // Last, or another thread could open the gate again for what was loaded before.
+        self.lifecycle.catch_up();
     }
 
     /// Looks whether this member can serve now.
@@ -363,6 +364,8 @@ impl Start {
     fn progress(&self, member: &Member, now: Millis) -> Option<PeerProgress> {
         let peer = self.peers.get(member.id)?;
         let contact = match (member.death, &member.said) {
+            // Until `note_lost`, the load seems complete although it lacks the rows of this member.
+            _ if member.is_death_pending() => Contact::Unknown,
             (Some(Death::Gone), _) => Contact::Refused,
             _ if member.differs => Contact::Differs,
             _ if member.disowns => Contact::Disowns,

@@ -75,7 +75,7 @@ impl Engine {
     }
 
     /// Does with the links what the table has done with the members. Returns the links with those that have left.
-    fn exchange_peers(&self, changes: &PeerChanges, now: Now) -> Vec<Arc<Peer>> {
+    pub(super) fn exchange_peers(&self, changes: &PeerChanges, now: Now) -> Vec<Arc<Peer>> {
         if changes.is_empty() {
             return Vec::new();
         }
@@ -86,6 +86,10 @@ impl Engine {
         }
         if !changes.left.is_empty() {
             self.orphans.graces().note_end();
+            if !self.this.lifecycle.is_complete() {
+                // Their rows become orphans, and may not all have come. No thread sees the shorter list before this.
+                self.start.load_again();
+            }
         }
         let retired = self.peers.exchange(&changes.joined, &changes.left);
         let is_alone = self.peers.all().is_empty();
@@ -100,10 +104,6 @@ impl Engine {
     /// members.
     fn retire(&self, member: &Member, peer: &Peer, turn: &mut Turn<'_>) {
         self.peers.retire(peer);
-        if !self.this.lifecycle.is_complete() {
-            // Its rows are orphans now, and may not all have come.
-            self.start.load_again();
-        }
         self.orphans.begin(member.id, Death::Unreachable, turn);
         if self.this.config.faults.has(Fault::NoLeaveGrace) {
             self.orphans.mark_all(turn);
@@ -287,6 +287,7 @@ impl Engine {
         let steps = self.members.take_steps();
         for (id, death) in &steps.died {
             self.start.note_lost(*id, *death, turn.now.mono);
+            self.members.table().note_death_handled(*id);
         }
 
         let has_changed =

@@ -367,6 +367,7 @@ impl MemberTable {
         };
         member.watch.clear_doubts();
         member.watch.relay = None;
+        member.watch.is_death_pending = true;
         member.death = Some(death);
         self.detector.steps.died.push((member.id, death));
         self.spread(at, true);

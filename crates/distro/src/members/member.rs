@@ -143,6 +143,11 @@ impl Member {
         self.death.is_none() && self.said.is_some() && !self.disowns
     }
 
+    /// It has just been declared dead, and another thread is about to act on that.
+    pub(crate) fn is_death_pending(&self) -> bool {
+        self.watch.is_death_pending
+    }
+
     /// It has never answered and counts as dead, but others may reach it: its name may lead to an old address here.
     pub(crate) fn is_death_unconfirmed(&self, now: Millis) -> bool {
         self.death.is_some() && self.said.is_none() && self.watch.witnessed.is_none_or(|since| now < since)

@@ -298,6 +298,13 @@ impl MemberTable {
         std::mem::take(&mut self.detector.steps)
     }
 
+    /// Notes that the engine has acted on the death of a member.
+    pub(crate) fn note_death_handled(&mut self, id: MemberId) {
+        if let Some(member) = self.peer_mut(id) {
+            member.watch.is_death_pending = false;
+        }
+    }
+
     /// How often this process has denied that it is dead.
     pub(crate) fn incarnation(&self) -> u32 {
         self.detector.incarnation

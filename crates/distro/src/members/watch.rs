@@ -74,6 +74,8 @@ pub(super) struct Watch {
     pub(super) witnessed: Option<Millis>,
     /// Since when it may be dead.
     pub(super) suspected: Option<Millis>,
+    /// It has just been declared dead, and the engine has not acted on that yet.
+    pub(super) is_death_pending: bool,
     /// Another member says that the same process refused its connection too.
     pub(super) is_told_gone: bool,
     /// The last news of it was that it lives.
