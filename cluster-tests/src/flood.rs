@@ -20,6 +20,7 @@ const WANTED_WAIT: Duration = Duration::from_millis(1_500);
 const WANTED_RATE: f64 = 600.0;
 const MIN_CORES: f64 = 0.05;
 const MAX_CORES: f64 = 0.15;
+/// For the default wait. A longer one needs more open queries, and gets more connections.
 const N_CONNECTIONS: usize = 16;
 const OPEN_PER_CONNECTION: usize = 200;
 const MIN_OPEN: usize = 20;
@@ -42,7 +43,18 @@ pub struct Flood {
 impl Flood {
     /// Connects, and measures what a query costs.
     pub async fn prepare(node: &Node, service: &Service, token: Option<&str>) -> Result<Self> {
-        let clients = try_join_all((0..N_CONNECTIONS).map(|_| node.client())).await?;
+        Flood::prepare_with_wait(node, service, token, WANTED_WAIT).await
+    }
+
+    /// The same for another average wait than 1.5 s.
+    pub async fn prepare_with_wait(
+        node: &Node,
+        service: &Service,
+        token: Option<&str>,
+        wait: Duration,
+    ) -> Result<Self> {
+        let n_connections = N_CONNECTIONS * wait.div_duration_f64(WANTED_WAIT).ceil() as usize;
+        let clients = try_join_all((0..n_connections).map(|_| node.client())).await?;
         if let Some(token) = token {
             clients
                 .iter()
@@ -61,7 +73,7 @@ impl Flood {
             clients,
             query,
             min_cores: MIN_CORES,
-            wait: WANTED_WAIT,
+            wait,
         })
     }
 
@@ -69,12 +81,6 @@ impl Flood {
     #[must_use]
     pub fn with_min_cores(self, min_cores: f64) -> Self {
         Flood { min_cores, ..self }
-    }
-
-    /// For another average wait than 1.5 s.
-    #[must_use]
-    pub fn with_wait(self, wait: Duration) -> Self {
-        Flood { wait, ..self }
     }
 
     fn cores(&self) -> f64 {
@@ -107,7 +113,7 @@ impl Flood {
         let mut waits: Vec<Duration> = Vec::new();
         while Instant::now() < end {
             let n_wanted = (rate * self.wait.as_secs_f64()) as usize;
-            let n_open = n_wanted.clamp(MIN_OPEN, N_CONNECTIONS * OPEN_PER_CONNECTION);
+            let n_open = n_wanted.clamp(MIN_OPEN, self.clients.len() * OPEN_PER_CONNECTION);
             let mut clients = self.clients[..n_open.div_ceil(OPEN_PER_CONNECTION)]
                 .iter()
                 .cycle();

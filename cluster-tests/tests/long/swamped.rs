@@ -33,7 +33,7 @@ async fn live_instances_stay_healthy_and_idle_members_expire_the_dead_ones() -> 
         let (nodes, last) = (cluster.nodes(), cluster.node(2).http());
         let mut floods = Vec::new();
         for node in &nodes[..n_flooded] {
-            floods.push(Flood::prepare(node, &services[0], None).await?.with_wait(WAIT));
+            floods.push(Flood::prepare_with_wait(node, &services[0], None, WAIT).await?);
         }
         for service in &services {
             last.register(service, &live()).await?.ok()?;
