@@ -475,9 +475,12 @@ mod slow {
                         ..Plan::changing(seed)
                     },
                     Fault::NoLeaveGrace => Plan::changing(seed),
-                    Fault::CopyLives | Fault::OldCopy | Fault::NoCopyOrder | Fault::CopyBesideLive => {
-                        Plan::dark(seed)
-                    }
+                    Fault::CopyLives | Fault::OldCopy | Fault::NoCopyOrder => Plan::dark(seed),
+                    // Only the restart of a single node shows it.
+                    Fault::CopyBesideLive => Plan {
+                        n_crashes: 6,
+                        ..Plan::dark(seed)
+                    },
                     Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
                     Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
                     Fault::NoDeferral => Plan::parted_for_long(seed),
