@@ -140,7 +140,7 @@ impl Link {
 }
 
 /// A member may remember a later term of this very node, whose disk was restored. openraft would lead in that term without
-/// an election, so it gets the next term, with a vote for nobody.
+/// an election, or go on with the election of an earlier one. So it gets the next term, with a vote for nobody.
 fn without_own_lead(vote: Vote, own: Vote) -> Vote {
     match vote > own && vote.leader_id.node_id == own.leader_id.node_id {
         true => Vote::new(vote.leader_id.term.saturating_add(1), 0),
@@ -395,8 +395,12 @@ impl RaftNetwork<Types> for Peer {
         rpc: VoteRequest<NodeId>,
         option: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RpcError> {
+        let own = rpc.vote;
         match self.link.ask(RpcRequest::Vote(rpc), option.hard_ttl()).await {
-            Ok(RpcResponse::Vote(response)) => Ok(response),
+            Ok(RpcResponse::Vote(mut response)) => {
+                response.vote = without_own_lead(response.vote, own);
+                Ok(response)
+            }
             other => Err(for_library(unexpected(other))),
         }
     }

@@ -108,3 +108,10 @@ fn restored_disks_never_diverge_silently() {
 fn a_thousand_seeds_of_restored_disks_never_diverge_silently() {
     (0..1_000).for_each(run_restore);
 }
+
+/// In some runs of this seed, a restored candidate hears of a later term of its own, and then gets a quorum for the earlier one.
+#[test]
+#[ignore = "run by scripts/test.sh sim"]
+fn a_restored_candidate_gives_up_an_election_before_its_own_later_term() {
+    [423; 100].into_iter().for_each(run_restore);
+}
