@@ -13,7 +13,7 @@ const STARTING: &str = "10.0.0.1:8848";
 const SERVING: &str = "10.0.0.2:8848";
 const FROZEN: &str = "10.0.0.3:8848";
 const STEP: Millis = Millis(100);
-const GATE_LIMIT: Millis = Millis::secs(20);
+const GATE_TIMEOUT: Millis = Millis::secs(20);
 
 fn at(mono: Millis) -> Now {
     Now::at(mono, Millis(1_700_000_000_000) + mono)
@@ -90,7 +90,10 @@ impl Cluster {
     /// The starting member has loaded, and waits only for the frozen one.
     fn loaded() -> Self {
         let now = at(Millis(1));
-        let (starting, serving) = (engine(STARTING, GATE_LIMIT, now), engine(SERVING, Millis(0), now));
+        let (starting, serving) = (
+            engine(STARTING, GATE_TIMEOUT, now),
+            engine(SERVING, Millis(0), now),
+        );
         let mut cluster = Cluster {
             to_serving: Link::dial(&starting, &serving, now),
             to_starting: Link::dial(&serving, &starting, now),
@@ -109,7 +112,7 @@ impl Cluster {
         self.to_serving.carry(&self.starting, &self.serving, self.now);
         self.to_starting.carry(&self.serving, &self.starting, self.now);
         self.now = at(self.now.mono + STEP);
-        assert!(self.now.mono < GATE_LIMIT, "only the limit would open the gate");
+        assert!(self.now.mono < GATE_TIMEOUT, "only the limit would open the gate");
     }
 
     /// The gate stays closed for another thread now, and opens after another load.
