@@ -233,7 +233,7 @@ impl Unheard {
         if !self.lifecycle.is_complete() || !self.lifecycle.is_confirmed() {
             return;
         }
-        let Some(mut compared) = self.take_compared() else {
+        let Some(mut compared) = self.take_compared(turn.now.mono) else {
             return;
         };
         compared.retain(|id| self.members.has_alive(*id));
@@ -246,20 +246,16 @@ impl Unheard {
         }
     }
 
-    /// The members with which the disk snapshot can be compared. `None` while the log of a living member is behind here.
-    fn take_compared(&self) -> Option<Vec<MemberId>> {
-        let must_follow = {
+    /// The members with which the disk snapshot can be compared. `None` while a log that they have followed may still arrive.
+    fn take_compared(&self, now: Millis) -> Option<Vec<MemberId>> {
+        let (must_follow, until) = {
             let awaited = self.awaited.lock();
             if awaited.compared.is_empty() {
                 return Some(Vec::new());
             }
-            awaited.must_follow.clone()
+            (awaited.must_follow.clone(), awaited.until)
         };
-        let is_behind = |needed: &Followed| {
-            let peer = self.peers.get(MemberId(needed.member));
-            peer.is_some_and(|peer| peer.followed().is_behind(needed) && self.members.has_alive(peer.id))
-        };
-        if must_follow.iter().any(is_behind) {
+        if now < until && must_follow.iter().any(|needed| self.awaits_log(needed)) {
             return None;
         }
         let mut awaited = self.awaited.lock();
@@ -268,6 +264,16 @@ impl Unheard {
             awaited.must_follow.clear();
             std::mem::take(&mut awaited.compared)
         })
+    }
+
+    /// True when a log is not followed this far, and its member may run. One that is unreachable from here may: the links of a
+    /// partition do not heal at one moment.
+    fn awaits_log(&self, needed: &Followed) -> bool {
+        let id = MemberId(needed.member);
+        let may_run = |member: &Member| member.death != Some(Death::Gone) || member.is_death_unwitnessed();
+        let lacks = |here: Followed| needed.boot != 0 && (here.boot != needed.boot || here.is_behind(needed));
+        self.peers.get(id).is_some_and(|peer| lacks(peer.followed()))
+            && self.members.table().peer(id).is_some_and(may_run)
     }
 
     /// Notes that a member serves, and returns it if it is awaited.

@@ -104,10 +104,15 @@ impl Script {
 
     /// No packet passes between these nodes and the others.
     pub(crate) fn cut_off(&mut self, side: &[usize]) {
-        let others = || self.0.wanted.iter().filter(|n| !side.contains(n));
-        let cuts = side
+        let others = self.0.wanted.iter().filter(|n| !side.contains(n));
+        self.cut_between(side, &others.copied().collect::<Vec<_>>());
+    }
+
+    /// No packet passes between these nodes and those.
+    pub(crate) fn cut_between(&mut self, these: &[usize], those: &[usize]) {
+        let cuts = these
             .iter()
-            .flat_map(|a| others().flat_map(|b| [(*a, *b), (*b, *a)]));
+            .flat_map(|a| those.iter().flat_map(|b| [(*a, *b), (*b, *a)]));
         self.0.set_cuts(cuts.collect());
     }
 

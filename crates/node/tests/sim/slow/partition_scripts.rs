@@ -231,6 +231,24 @@ fn a_node_that_has_restarted_in_a_cut_drops_what_has_left_meanwhile() {
 }
 
 #[test]
+fn an_instance_of_a_disk_snapshot_stays_until_the_log_of_its_new_node_has_arrived() {
+    let mut script = five();
+    script.cut_off(&[0, 4]);
+    for n in 1..4 {
+        script.kill(n);
+        script.start(n);
+    }
+    script.run(25);
+    script.register(1, 0, 0);
+    script.run(1);
+    script.cut_between(&[0], &[1, 2, 3]);
+    for _ in 0..10 {
+        script.run(1);
+        script.assert_everywhere(0, &[0, 1, HTTP]);
+    }
+}
+
+#[test]
 fn a_deregistration_outlives_the_node_that_took_it_in_a_cut() {
     let mut script = five();
     script.cut_off(&[3, 4]);
