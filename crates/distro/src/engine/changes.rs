@@ -125,9 +125,14 @@ impl Engine {
         self.orphans.mark_all(turn);
         for origin in self.this.registry.connection_origins() {
             let is_other = origin != self.this.registry.me();
+            let peer = self.peers.get(origin);
+            if let Some(peer) = &peer {
+                // As a relay, this member would tell others that the rows are gone.
+                peer.forget_agreed();
+            }
             let n_dropped = self.orphans.drop_all(origin, is_other, turn);
             if n_dropped > 0
-                && let Some(peer) = self.peers.get(origin)
+                && let Some(peer) = peer
             {
                 // Also if it has dialed meanwhile: its log would go on behind the rows that are gone now.
                 peer.inbound.lock().note_lost_rows();

@@ -6,6 +6,7 @@
 use crate::trio::{ADDRESSES, STEP, Trio};
 use rollcall_core::{Instance, MemberId, ServiceKey};
 use rollcall_distro::codec::{FORMAT, OLDEST_FORMAT};
+use rollcall_distro::message::LinkRefusal;
 use rollcall_node::{CorrelationId, HttpWrite, MemberState, Node, RowTarget};
 
 fn service() -> ServiceKey {
@@ -214,4 +215,36 @@ fn a_member_that_starts_loads_everything_from_a_member_that_it_reaches() {
         assert!(trio.nodes[2].is_ready(), "member {cut_off} is out of reach");
         assert_eq!(trio.ports(2, &service), [1], "member {cut_off} is out of reach");
     }
+}
+
+#[test]
+fn a_member_that_has_dropped_its_rows_to_load_them_again_is_no_relay() {
+    let mut trio = Trio::new([FORMAT; 3]);
+    let (connection, service) = (trio.open(1), service());
+    trio.register(1, connection, &service, 1);
+    trio.run(1_000);
+    trio.cut = Some((0, 1));
+    trio.run(4_000);
+    trio.dead = Some(1);
+    trio.cut = Some((0, 2));
+    trio.step();
+    let refusal = LinkRefusal::NotAMember {
+        member: ADDRESSES[2].into(),
+    };
+    for by in &ADDRESSES[..2] {
+        trio.with(2, |node, turn| {
+            node.peers.link_refused(MemberId::of(by), &refusal, turn);
+        });
+    }
+    assert!(trio.nodes[2].is_unlisted());
+    trio.cut = None;
+    // It probes at once, and so finds that it is listed again.
+    let list = ADDRESSES.map(Into::into);
+    trio.with(2, |node, turn| node.peers.set_members(&list, turn))
+        .unwrap();
+    for _ in 0..3_000 / STEP {
+        trio.step();
+        assert_eq!(trio.ports(0, &service), [1], "at {}", trio.now);
+    }
+    assert!(!trio.nodes[2].is_unlisted());
 }
