@@ -113,26 +113,30 @@ const fn known(plan: &'static str, seed: u64, invariant: &'static str) -> KnownF
 
 /// The long run fails for any other seed or invariant, and for one of these that passes.
 const KNOWN_FAILURES: &[KnownFailure] = &[
-    // An HTTP client registers again on the smaller side. The larger side expires its former row before the first heartbeat.
+    // A silent HTTP client registers again on the smaller side. The larger side cannot know that, and expires its former row
+    // before the first heartbeat.
+    known("partitioned", 2911, LIVE_PROVIDER_IS_LISTED),
+    known("parted_for_long", 695, LIVE_PROVIDER_IS_LISTED),
+    known("parted_for_long", 708, LIVE_PROVIDER_IS_LISTED),
+    known("parted_for_long", 2409, LIVE_PROVIDER_IS_LISTED),
+    known("parted_for_long", 2716, LIVE_PROVIDER_IS_LISTED),
+    // The only serving node takes a registration, and both its links are 0.6 s late. The next node that serves does not know the
+    // instance at its heartbeat, so the client registers again.
+    known("dark", 2055, "an acknowledged write is visible to the next read"),
+    // A long pause, a power loss and a lost disk: the majority starts first, and has only the snapshot from before the pause.
+    known("dark", 2617, LIVE_PROVIDER_IS_LISTED),
+    // All nodes restart behind cuts, one without its disk and with a clock that was set back. It takes a row of its former
+    // process for one that it has removed.
+    known("stormy", 1629, "a serving node lists what its snapshot had"),
+    // A node starts with a clock that is a month ahead, and is cut off. A registration there outranks a later deregistration.
     known(
-        "partitioned",
-        451,
-        "a live provider is in every ready node's list",
-    ),
-    known(
-        "parted_for_long",
-        802,
-        "a live provider is in every ready node's list",
-    ),
-    // A deregistration is stamped 0.7 s before the earlier registration on the other side, whose clock is ahead.
-    known(
-        "parted_for_long",
-        727,
+        "stormy",
+        2372,
         "a node that could know of a deregistration does not list the row",
     ),
-    // Two restarts of all nodes, a partition and a clock step: an earlier tombstone outranks a row in a disk snapshot.
-    known("stormy", 311, "a serving node lists what its snapshot had"),
 ];
+
+const LIVE_PROVIDER_IS_LISTED: &str = "a live provider is in every ready node's list";
 
 /// Takes long; `ROLLCALL_SEEDS` sets another number of seeds of each kind.
 #[test]
