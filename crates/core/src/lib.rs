@@ -24,6 +24,7 @@ pub use limit_table::{AboveLimit, Limit, Limits};
 pub use member_id::MemberId;
 pub use metrics::{Count, Metrics};
 pub use model::configuration_key::ConfigurationKey;
+pub use model::entries::Entries;
 pub use model::instance::{BeatTimes, Instance, RowAddress, RowKey};
 pub use model::limits::{self, Violation};
 pub use model::metadata::Metadata;

@@ -28,6 +28,11 @@ impl Batch {
         }
         fits
     }
+
+    /// Adds a further entry of the last row, whether it fits or not: all entries of a row are applied together.
+    pub(crate) fn extend(&mut self, n_bytes: usize) {
+        self.n_bytes += n_bytes;
+    }
 }
 
 /// Takes the next batch from the front of `rows`. It is empty only when there are no rows.
@@ -36,6 +41,10 @@ pub(crate) fn next_batch(rows: &mut VecDeque<RowOp>) -> Vec<Op> {
     let mut ops = Vec::new();
     while let Some(row) = rows.pop_front_if(|row| batch.add(row.size())) {
         ops.push(Op::from(&row));
+        while let Some(entry) = rows.pop_front_if(|next| next.continues(&row)) {
+            batch.extend(entry.size());
+            ops.push(Op::from(&entry));
+        }
     }
     ops
 }

@@ -25,7 +25,10 @@ use crate::message::{
 };
 
 /// The newest format version that this code speaks.
-pub const FORMAT: u8 = if cfg!(feature = "next-format") { 8 } else { 7 };
+pub const FORMAT: u8 = if cfg!(feature = "next-format") { 9 } else { 8 };
+/// The first format version in which an operation may be repeated for the further entries of its row. Earlier members read these
+/// bytes too, but take each repetition for a change of the row.
+pub const ENTRIES_FORMAT: u8 = 8;
 /// The first format version in which forwarded writes can share a request.
 pub const BATCH_FORMAT: u8 = 7;
 /// The first format version that has mirrored rows.
@@ -362,7 +365,7 @@ mod tests {
     fn damage_is_told_apart() {
         let bytes = encode(&Frame::Jump { seq: 7 }).unwrap();
         assert_eq!(decode::<Frame>(&bytes[..2]), Err(CodecError::Short(2)));
-        assert_eq!(decode::<Frame>(&[9, 5, 0]), Err(CodecError::Version(9)));
+        assert_eq!(decode::<Frame>(&[99, 5, 0]), Err(CodecError::Version(99)));
         assert_eq!(decode::<Frame>(&[3, 5, 0]), Err(CodecError::Version(3)));
         assert_eq!(
             decode::<Reply>(&bytes),

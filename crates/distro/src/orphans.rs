@@ -19,7 +19,7 @@ use crate::links::inbound::Inbound;
 use crate::links::peers::{Peer, Peers};
 use crate::members::watch::Death;
 use crate::message::Op;
-use crate::message::convert::row_op;
+use crate::message::convert::runs;
 use crate::orphans::grace_periods::{Graces, Over};
 use crate::this_member::ThisMember;
 use crate::turn::Turn;
@@ -168,21 +168,20 @@ impl Orphans {
             peer.as_ref()
                 .is_some_and(|peer| peer.registration_times.lock().covers(client, stamp.time))
         };
-        for op in rows {
+        for run in runs(rows, origin) {
             if let RowOp::Publish {
                 client,
-                service,
-                instance,
+                ref service,
+                ref instance,
                 stamp,
-            } = row_op(op, origin)
+            } = run.op
                 // A member that has lost sight of the origin may still show what the origin has withdrawn meanwhile.
                 && !self.has_opened(client)
                 && !is_known(client, stamp)
             {
-                self.note_shown(by, client, &service, &instance.row_key(), stamp);
+                self.note_shown(by, client, service, &instance.row_key(), stamp);
                 turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
-                    self.registry
-                        .apply_publish(Source::Orphans, client, &service, instance, stamp, turn);
+                    self.registry.apply_with_entries(run, Source::Orphans, turn);
                 });
             }
         }

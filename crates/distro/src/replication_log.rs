@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::events::Provenance;
-use rollcall_core::registry::{Digests, ReplicationLog, RowOp};
+use rollcall_core::registry::{Digests, OpWithEntries, ReplicationLog, RowOp};
 use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics};
 
@@ -31,6 +31,15 @@ struct Ring {
 }
 
 impl Ring {
+    fn push(&mut self, op: RowOp, provenance: Provenance) {
+        self.head += 1;
+        if self.capacity > 0 {
+            self.n_bytes += op.size() + provenance.size();
+            self.ops.push_back((op, provenance));
+            self.trim();
+        }
+    }
+
     /// Drops the oldest operations until the rest is within the limits.
     fn trim(&mut self) {
         while (self.ops.len() > self.capacity || self.n_bytes > self.max_bytes)
@@ -86,7 +95,8 @@ impl Log {
         self.is_dirty.load(Ordering::Relaxed) && self.is_dirty.swap(false, Ordering::Relaxed)
     }
 
-    /// What a peer gets next that has everything up to `position`, at most `limit` operations.
+    /// What a peer gets next that has everything up to `position`, at most `limit` operations and the further
+    /// entries of the last one.
     pub(crate) fn after(&self, position: u64, limit: usize) -> Next {
         let ring = self.ring.lock();
         if position >= ring.head {
@@ -98,10 +108,18 @@ impl Log {
             return Next::Gap(ring.head);
         }
         let skip = (position + 1 - oldest) as usize;
-        Next::Ops(
-            position + 1,
-            ring.ops.iter().skip(skip).take(limit).cloned().collect(),
-        )
+        let mut ops: Vec<_> = ring.ops.iter().skip(skip).take(limit).cloned().collect();
+        let last = ops
+            .last()
+            .map(|(op, _)| op)
+            .filter(|_| ops.len() == limit)
+            .cloned();
+        let rest = ring.ops.iter().skip(skip + ops.len());
+        ops.extend(
+            rest.take_while(|(op, _)| last.as_ref().is_some_and(|last| op.continues(last)))
+                .cloned(),
+        );
+        Next::Ops(position + 1, ops)
     }
 
     /// The root over this member's rows, if the log stands at `position`. A digest belongs to one position.
@@ -127,13 +145,23 @@ impl Log {
 
 impl ReplicationLog for Log {
     fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64) {
+        self.record_run(op.into(), provenance, digests, bucket, delta);
+    }
+
+    fn record_run(
+        &self,
+        run: OpWithEntries,
+        provenance: Provenance,
+        digests: &Digests,
+        bucket: usize,
+        delta: u64,
+    ) {
         let mut ring = self.ring.lock();
         digests.add(self.me, bucket, delta);
-        ring.head += 1;
-        if ring.capacity > 0 {
-            ring.n_bytes += op.size() + provenance.size();
-            ring.ops.push_back((op, provenance));
-            ring.trim();
+        if run.further.is_empty() {
+            ring.push(run.op, provenance);
+        } else {
+            run.into_run().for_each(|op| ring.push(op, provenance.clone()));
         }
         drop(ring);
         self.is_dirty.store(true, Ordering::Relaxed);

@@ -72,6 +72,11 @@ impl Instance {
         }
     }
 
+    /// The same key without a copy, for comparisons.
+    pub(crate) fn row(&self) -> (&str, u16, &str) {
+        (&self.ip, self.port, &self.cluster)
+    }
+
     /// The instance id from the publisher, or else `ip#port#cluster#group@@service`.
     pub fn id(&self, service: &ServiceKey) -> SmolStr {
         self.instance_id.clone().unwrap_or_else(|| {

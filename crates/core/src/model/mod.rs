@@ -3,6 +3,7 @@
 pub mod audience;
 pub mod configuration_key;
 pub mod dns_label;
+pub mod entries;
 pub mod glob;
 pub mod host;
 pub mod instance;

@@ -64,7 +64,8 @@ pub struct RemoteList {
     pub group: SmolStr,
     /// Name of the service.
     pub name: SmolStr,
-    /// The instances with their real health, in any order. Without one, the service is removed.
+    /// The instances with their real health, in any order. Without one, the service is removed. Several with one row key
+    /// are the [`Entries`](crate::Entries) of that row, the first one first.
     pub instances: Vec<Arc<Instance>>,
     /// The protection threshold, if the service has one.
     pub protection: Option<f64>,

@@ -1,6 +1,10 @@
 //! Applies an operation from another member, or from the disk of this member.
 
+use smallvec::smallvec;
+
 use crate::member_id::MemberId;
+use crate::model::entries::Entries;
+use crate::registry::entry_ops::OpWithEntries;
 use crate::registry::operation::{RowOp, Versioned};
 use crate::registry::publish_from_members::{Publications, Source};
 use crate::registry::state::Registry;
@@ -11,31 +15,35 @@ impl Registry {
     /// Applies rows of a snapshot. Publications of one service that follow each other make one change.
     pub fn apply_snapshot(&self, ops: impl Iterator<Item = RowOp>, turn: &mut Turn<'_>) {
         let expiry = TombstoneExpiry::by(&self.clock, turn.now);
-        let mut ops = ops.peekable();
-        while let Some(op) = ops.next() {
+        let mut ops = OpWithEntries::joined(ops).peekable();
+        while let Some(OpWithEntries { op, further }) = ops.next() {
             let RowOp::Publish {
                 client,
                 service,
-                instance,
+                instance: first,
                 stamp,
             } = op
             else {
                 // Members before 0.5.0 send all tombstones that they have ever stored.
                 if !expiry.covers(&op) || self.known(&op).is_some() {
-                    self.apply(op, Source::Log, turn);
+                    self.apply_with_entries(OpWithEntries { op, further }, Source::Log, turn);
                 }
                 continue;
             };
-            let mut rows = Publications::from_iter([(client, instance, stamp)]);
-            let belongs = |op: &RowOp| matches!(op, RowOp::Publish { service: next, .. } if *next == service);
-            while let Some(RowOp::Publish {
-                client,
-                instance,
-                stamp,
-                ..
+            let mut rows = Publications::from_iter([(client, Entries { first, further }, stamp)]);
+            let belongs = |run: &OpWithEntries| matches!(&run.op, RowOp::Publish { service: next, .. } if *next == service);
+            while let Some(OpWithEntries {
+                op:
+                    RowOp::Publish {
+                        client,
+                        instance: first,
+                        stamp,
+                        ..
+                    },
+                further,
             }) = ops.next_if(belongs)
             {
-                rows.push((client, instance, stamp));
+                rows.push((client, Entries { first, further }, stamp));
             }
             self.apply_publications(Source::Log, &service, rows, turn);
         }
@@ -43,13 +51,22 @@ impl Registry {
 
     /// Applies an operation. `source` matters only for publications.
     pub fn apply(&self, op: RowOp, source: Source, turn: &mut Turn<'_>) {
+        self.apply_with_entries(op.into(), source, turn);
+    }
+
+    /// Does the same for an operation with the further entries of its row. Readers get all entries at once.
+    pub fn apply_with_entries(&self, run: OpWithEntries, source: Source, turn: &mut Turn<'_>) {
+        let OpWithEntries { op, further } = run;
         match op {
             RowOp::Publish {
                 client,
                 service,
-                instance,
+                instance: first,
                 stamp,
-            } => self.apply_publish(source, client, &service, instance, stamp, turn),
+            } => {
+                let rows = smallvec![(client, Entries { first, further }, stamp)];
+                self.apply_publications(source, &service, rows, turn);
+            }
             RowOp::Withdraw { client, service, row } => {
                 let hash = row.stable_hash(&service);
                 match self.clients.get(client) {
@@ -68,7 +85,7 @@ impl Registry {
                 stamp,
                 value,
             } => {
-                self.apply_versioned(&service, &row, Versioned { stamp, value }, turn);
+                self.apply_version(&service, &row, Versioned { stamp, value }, further, turn);
             }
         }
     }

@@ -10,6 +10,7 @@ use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::{contribution, versioned_row_id};
 use crate::registry::edit::{Author, Edit};
+use crate::registry::entry_ops::OpWithEntries;
 use crate::registry::operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 use crate::registry::overrides::OverrideEdit;
 use crate::registry::row::{Heard, MirroredRow, Publication, Publisher, overlaid};
@@ -176,6 +177,18 @@ impl Registry {
         versioned: Versioned,
         turn: &mut Turn<'_>,
     ) -> bool {
+        self.apply_version(service, key, versioned, Vec::new(), turn)
+    }
+
+    /// Does the same with the further entries of a mirrored row.
+    pub(super) fn apply_version(
+        &self,
+        service: &ServiceKey,
+        key: &RowKey,
+        versioned: Versioned,
+        further: Vec<Arc<Instance>>,
+        turn: &mut Turn<'_>,
+    ) -> bool {
         self.clock.observe(versioned.stamp.time);
         let hash = key.stable_hash(service);
         let Versioned { stamp, value } = self.unless_removed(hash, versioned);
@@ -187,7 +200,7 @@ impl Registry {
         let versioned = Versioned { stamp, value };
         self.edit(service, turn, |edit| {
             let objection = self.objection(edit, hash, &versioned.value);
-            if !self.put_versioned(edit, key, versioned, Author::Other) {
+            if !self.put_with_entries(edit, key, versioned, further, Author::Other) {
                 return false;
             }
             if let Some((instance, heard_at)) = objection {
@@ -240,11 +253,25 @@ impl Registry {
         versioned: Versioned,
         author: Author,
     ) -> bool {
+        self.put_with_entries(edit, key, versioned, Vec::new(), author)
+    }
+
+    /// Does the same with the further entries of a mirrored row.
+    pub(super) fn put_with_entries(
+        &self,
+        edit: &mut Edit<'_>,
+        key: &RowKey,
+        versioned: Versioned,
+        further: Vec<Arc<Instance>>,
+        author: Author,
+    ) -> bool {
         let Versioned { stamp, value } = versioned;
         let hash = key.stable_hash(&edit.service.key);
         let kind = value.kind();
         let live = live_stamp(&edit.rows, kind, key, hash);
-        let wins_tie = value.is_removal() && live == Some(stamp);
+        // A member of 0.7.0 passes on only one entry of a version.
+        let has_more_entries = further.len() > edit.rows.further.of(hash, Publisher::Mirror).len();
+        let wins_tie = (value.is_removal() || has_more_entries) && live == Some(stamp);
         if newest_stamp(&edit.rows, kind, key, hash) >= Some(stamp) && !wins_tie {
             return false;
         }
@@ -262,6 +289,9 @@ impl Registry {
         let id = versioned_row_id(hash, kind);
         let bucket = edit.service.bucket;
         let is_live = self.set_value(edit, key, Versioned { stamp, value });
+        if !further.is_empty() {
+            edit.rows.set_further(hash, Publisher::Mirror, further.clone());
+        }
         let more = if is_live { contribution(id, stamp) } else { 0 };
         let mut own_delta = 0u64;
         if let Some(former) = live {
@@ -273,8 +303,8 @@ impl Registry {
             }
         }
         match own {
-            Some(op) => edit.journal.record(
-                op,
+            Some(op) => edit.journal.record_run(
+                OpWithEntries { op, further },
                 edit.provenance.clone(),
                 &self.digests,
                 bucket,

@@ -1,5 +1,6 @@
 //! Neighbouring rows of a list with their encoded text. Versions and selections of the list share them.
 
+use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use bytes::{Buf, Bytes};
@@ -31,7 +32,9 @@ pub(super) struct Encoding<'a> {
 pub(super) struct Chunk {
     /// The rows, sorted.
     pub(super) rows: Vec<Arc<Instance>>,
-    /// Text of all enabled rows, each after a comma.
+    /// The [further entries](crate::model::entries) of these rows, in the same order.
+    pub(super) further: Vec<Arc<Instance>>,
+    /// Text of all enabled entries, each after a comma.
     encoded: OnceLock<Kept>,
     /// Length of that text, in bytes.
     encoded_len: OnceLock<usize>,
@@ -43,6 +46,7 @@ impl Clone for Chunk {
         rows.extend(self.rows.iter().cloned());
         Chunk {
             rows,
+            further: self.further.clone(),
             ..Chunk::default()
         }
     }
@@ -56,6 +60,34 @@ impl Chunk {
         })
     }
 
+    /// Moves the rows from `at` on into a new chunk.
+    pub(super) fn split_off(&mut self, at: usize) -> Arc<Self> {
+        let rows = self.rows.split_off(at);
+        let n_staying = rows
+            .first()
+            .map_or(self.further.len(), |row| self.further_range(row.row()).start);
+        Arc::new(Chunk {
+            rows,
+            further: self.further.split_off(n_staying),
+            ..Chunk::default()
+        })
+    }
+
+    /// The place of the further entries of a row.
+    pub(super) fn further_range(&self, row: (&str, u16, &str)) -> Range<usize> {
+        let start = self.further.partition_point(|entry| entry.row() < row);
+        start..self.further.partition_point(|entry| entry.row() <= row)
+    }
+
+    /// What lists have: each row, and its further entries after it.
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Arc<Instance>> + Clone {
+        let (mut rows, mut further) = (self.rows.iter().peekable(), self.further.iter().peekable());
+        std::iter::from_fn(move || {
+            let is_due = |entry: &&Arc<Instance>| rows.peek().is_none_or(|next| entry.row() < next.row());
+            further.next_if(is_due).or_else(|| rows.next())
+        })
+    }
+
     /// Length of the text of all enabled rows with their commas, in bytes.
     pub(super) fn encoded_len(&self, encoding: Encoding<'_>) -> usize {
         *self.encoded_len.get_or_init(|| {
@@ -63,7 +95,7 @@ impl Chunk {
                 return kept.value.len();
             }
             let (mut row, mut n_bytes) = (Vec::new(), 0);
-            for instance in self.rows.iter().filter(|i| i.enabled) {
+            for instance in self.entries().filter(|i| i.enabled) {
                 row.clear();
                 encoding.encoder.encode(encoding.service, instance, &mut row);
                 n_bytes += 1 + row.len();
@@ -74,7 +106,7 @@ impl Chunk {
 
     /// Text of all enabled rows, each after a comma, if there is room to keep the text for further readers.
     pub(super) fn encoded_to_keep(&self, encoding: Encoding<'_>) -> Option<Bytes> {
-        let size = || self.rows.iter().map(|i| text_size(i)).sum();
+        let size = || self.entries().map(|i| text_size(i)).sum();
         let is_possible = self.encoded.get().is_some() || encoding.budget.has_room_for(size());
         is_possible.then(|| self.encoded(encoding))
     }
@@ -90,7 +122,7 @@ impl Chunk {
         }
         let bytes = join(
             encoding.service,
-            self.rows.iter().filter(|i| i.enabled),
+            self.entries().filter(|i| i.enabled),
             encoding.encoder,
         );
         if let Some(kept) = encoding.budget.keep(bytes.clone()) {
@@ -115,7 +147,7 @@ impl SelectedChunks {
         let reach_protection =
             selection.reaches_protection(all.iter().flat_map(|chunk| &chunk.rows), protection);
         let is_intact = |chunk: &Chunk| {
-            let mut written = chunk.rows.iter().filter(|i| i.enabled);
+            let mut written = chunk.entries().filter(|i| i.enabled);
             written.all(|i| selection.takes(i) && (i.healthy || !reach_protection))
         };
         let (mut chunks, mut n_bytes) = (Vec::new(), 0);
@@ -127,7 +159,7 @@ impl SelectedChunks {
                 continue;
             }
             let mut rows = selection
-                .select(run.iter().flat_map(|chunk| &chunk.rows), None)
+                .select(run.iter().flat_map(|chunk| chunk.entries()), None)
                 .instances;
             if reach_protection {
                 n_bytes += rows.iter().filter(|i| !i.healthy).count() * size_of::<Instance>();

@@ -15,6 +15,7 @@
 
 use crate::events::Cause;
 use crate::member_id::MemberId;
+use crate::model::entries::Entries;
 use crate::model::instance::RowKey;
 use crate::model::service_key::ServiceKey;
 use crate::registry::beat_rows_and_overrides::Unwritten;
@@ -209,8 +210,12 @@ impl Registry {
                 for hash in hashes {
                     let own = edit.rows.publication_of(client, hash);
                     let deregistered = own.filter(|own| edit.rows.is_deregistered(own));
-                    if let Some(instance) = deregistered.map(|own| own.instance.clone()) {
-                        self.publish_own(edit, client, hash, instance);
+                    if let Some(own) = deregistered {
+                        let entries = Entries {
+                            first: own.instance.clone(),
+                            further: edit.rows.further.of(hash, own.publisher).to_vec(),
+                        };
+                        self.publish_own(edit, client, hash, entries);
                     }
                 }
             });

@@ -1,4 +1,4 @@
-//! Lists with one row for each `ip:port`, for clients that fail on an address in two clusters.
+//! Lists with one entry for each `ip:port`, for clients that fail on an address that is listed twice.
 
 use std::sync::Arc;
 
@@ -19,17 +19,19 @@ impl ServiceView {
         let rank = |row: &Instance| (row.is_usable(), row.healthy);
         let mut rows = self.instances().filter(|row| selection.takes(row));
         let mut kept = rows.next()?;
-        let mut removals = Vec::new();
+        // A row that is set again loses its further entries.
+        let alone = |row: &Arc<Instance>| (row.row_key(), Some(row.clone()));
+        let mut changes: Vec<_> = self.rows_with_entries().map(alone).collect();
         for row in rows {
             if row.port != kept.port || row.ip != kept.ip {
                 kept = row;
             } else if rank(row) > rank(kept) {
-                removals.push((kept.row_key(), None));
+                changes.push((kept.row_key(), None));
                 kept = row;
             } else {
-                removals.push((row.row_key(), None));
+                changes.push((row.row_key(), None));
             }
         }
-        (!removals.is_empty()).then(|| Arc::new(self.changed(self.version(), &removals, self.protection())))
+        (!changes.is_empty()).then(|| Arc::new(self.changed(self.version(), &changes, self.protection())))
     }
 }

@@ -9,6 +9,7 @@ use hashbrown::HashSet;
 use crate::clock::{self, Now, Stamp};
 use crate::events::{self, Cause, InstanceView, Provenance};
 use crate::member_id::MemberId;
+use crate::model::entries::read_alike;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::event_recording::RowChange;
@@ -64,6 +65,7 @@ struct Touched {
     hash: u64,
     key: RowKey,
     before: Option<InstanceView>,
+    further_before: Vec<Arc<Instance>>,
     n_orphans: usize,
     /// The provenance of its first change.
     provenance: Provenance,
@@ -91,6 +93,7 @@ impl Edit<'_> {
                 hash,
                 key: key.clone(),
                 before: self.rows.instance_view(hash, key),
+                further_before: self.rows.listed_further(key, &self.service.key),
                 n_orphans: self.rows.n_orphans(hash),
                 provenance: self.provenance.clone(),
             });
@@ -156,6 +159,7 @@ impl Edit<'_> {
             ),
             None => self.rows.remove(hash, Publisher::Mirror),
         };
+        self.rows.set_further(hash, Publisher::Mirror, Vec::new());
         match row {
             Some(row) => self.rows.mirrored.insert(key.clone(), row),
             None => self.rows.mirrored.remove(key),
@@ -278,10 +282,12 @@ impl Registry {
                 self.supersessions.note(row);
             }
             let after = edit.rows.instance_view(hash, &touched.key);
-            let is_same = match (&before, &after) {
+            let is_same_row = match (&before, &after) {
                 (Some(before), Some(after)) => before.reads_like(after),
                 (before, after) => before.is_none() && after.is_none(),
             };
+            let further = edit.rows.listed_further(&touched.key, &edit.service.key);
+            let is_same = is_same_row && read_alike(&touched.further_before, &further);
             let is_masked = (edit.defers && !is_same) || edit.rows.masks.contains_key(&touched.key);
             // A publisher that becomes an orphan is no news of the row.
             if is_masked && !(is_same && n_orphans > touched.n_orphans) {
@@ -309,7 +315,7 @@ impl Registry {
             {
                 visible_changes.push((touched.key, listed));
             }
-            if !edit.is_loading {
+            if !edit.is_loading && !is_same_row {
                 let row = RowChange {
                     hash,
                     before,
@@ -374,7 +380,9 @@ impl Registry {
             }
             return;
         }
-        let view = former.changed(self.next_version(), &visible_changes, protection);
+        let view = former.changed_with_entries(self.next_version(), &visible_changes, protection, &|key| {
+            rows.listed_further(key, &service.key)
+        });
         self.n_rows.fetch_add(view.len(), Ordering::Relaxed);
         self.n_rows.fetch_sub(former.len(), Ordering::Relaxed);
         rows.n_changes += 1;
@@ -427,7 +435,10 @@ fn add_relisted(edit: &mut Edit<'_>, changes: &mut Vec<(RowKey, Option<Arc<Insta
         view.get(&key.ip, key.port, &key.cluster),
         listed,
     ) {
-        (Some(shown), Some(listed)) => !shown.reads_like(listed),
+        (Some(shown), Some(listed)) => {
+            let further = edit.rows.listed_further(key, &edit.service.key);
+            !shown.reads_like(listed) || !read_alike(view.further_entries(key), &further)
+        }
         (shown, listed) => shown.is_some() != listed.is_some(),
     };
     changes.extend(edit.relisted.drain(..).filter(differs));

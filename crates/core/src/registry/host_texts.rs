@@ -61,7 +61,7 @@ impl<E: HostEncoder> HostTexts<E> {
             return Some(text);
         }
         let mut text = Vec::new();
-        for (at, instance) in chunk.rows.iter().enumerate().skip(at_row) {
+        for (at, instance) in chunk.entries().enumerate().skip(at_row) {
             if text.len() >= PIECE {
                 self.at = (at_chunk, at);
                 return Some(text.into());

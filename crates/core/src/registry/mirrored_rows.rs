@@ -7,7 +7,8 @@ use crate::clock::Stamp;
 use crate::events::{Cause, InstanceView};
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
-use crate::registry::operation::VersionedValue;
+use crate::registry::edit::Author;
+use crate::registry::operation::{Versioned, VersionedValue};
 use crate::registry::row::{MirroredRow, Publisher};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -21,6 +22,19 @@ pub struct BridgedRows {
     pub mirrored: BTreeMap<RowKey, MirroredRow>,
     /// The rows of either kind that have an override or a quarantine, with these.
     pub adjusted: BTreeMap<RowKey, InstanceView>,
+}
+
+/// The [further entries](crate::model::entries) of the rows that have any.
+pub type FurtherByRow = BTreeMap<RowKey, Vec<Arc<Instance>>>;
+
+/// The further entries of [`BridgedRows`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct BridgedEntries {
+    /// Those of the native rows, with the values of their overrides.
+    pub native: FurtherByRow,
+    /// Those of the mirrored rows, as they were written.
+    pub mirrored: FurtherByRow,
 }
 
 /// A row that was registered at this cluster.
@@ -46,10 +60,19 @@ pub enum MirrorWrite {
 impl Registry {
     /// The native and the mirrored rows of a service.
     pub fn bridged_rows(&self, service: &ServiceKey) -> BridgedRows {
+        self.bridged_rows_and_entries(service).0
+    }
+
+    /// The same, and their further entries at the same moment.
+    pub fn bridged_rows_and_entries(&self, service: &ServiceKey) -> (BridgedRows, BridgedEntries) {
         let Some(service) = self.service(service) else {
-            return BridgedRows::default();
+            return Default::default();
         };
         let rows = service.rows.lock();
+        let mut entries = BridgedEntries::default();
+        let note = |by_row: &mut FurtherByRow, key: &RowKey, further: Vec<_>| {
+            by_row.extend((!further.is_empty()).then(|| (key.clone(), further)));
+        };
         let mut found = BridgedRows {
             mirrored: rows.mirrored.clone(),
             ..BridgedRows::default()
@@ -60,7 +83,13 @@ impl Registry {
             let Some(view) = rows.instance_view(row.hash, &key) else {
                 continue;
             };
+            note(
+                &mut entries.mirrored,
+                &key,
+                rows.further.of(row.hash, Publisher::Mirror).to_vec(),
+            );
             if shown.publisher != Publisher::Mirror {
+                note(&mut entries.native, &key, rows.listed_further(&key, &service.key));
                 let listed = view.listed().filter(|instance| instance.enabled).cloned();
                 let registered = shown.is_alive().then_some(shown.stamp);
                 found.native.insert(key.clone(), NativeRow { listed, registered });
@@ -69,7 +98,7 @@ impl Registry {
                 found.adjusted.insert(key, view);
             }
         }
-        found
+        (found, entries)
     }
 
     /// Changes mirrored rows. Readers at this member get one new list. Other members apply the writes in their order.
@@ -77,6 +106,18 @@ impl Registry {
         &self,
         service: &ServiceKey,
         writes: Vec<MirrorWrite>,
+        cause: Cause,
+        turn: &mut Turn<'_>,
+    ) {
+        self.write_mirrored_with_entries(service, writes, &FurtherByRow::new(), cause, turn);
+    }
+
+    /// Does the same. Each instance that it puts gets the entries that `further` has for its row.
+    pub fn write_mirrored_with_entries(
+        &self,
+        service: &ServiceKey,
+        writes: Vec<MirrorWrite>,
+        further: &FurtherByRow,
         cause: Cause,
         turn: &mut Turn<'_>,
     ) {
@@ -93,7 +134,12 @@ impl Registry {
                     MirrorWrite::Supersede(key) => (key, VersionedValue::Mirror(None)),
                     MirrorWrite::Remove(key) => (key, VersionedValue::NoMirror),
                 };
-                self.write_newest(edit, &key, value);
+                let further = further
+                    .get(&key)
+                    .filter(|_| matches!(value, VersionedValue::Mirror(Some(_))));
+                let stamp = self.stamp(edit.now);
+                let further = further.cloned().unwrap_or_default();
+                self.put_with_entries(edit, &key, Versioned { stamp, value }, further, Author::This);
             }
         });
     }

@@ -2,8 +2,8 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
-//! | `tombstones`, `masks`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
+//! | `tombstones`, `masks`, `further_entries`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
@@ -37,9 +37,11 @@ mod digest;
 mod distinct_addresses;
 mod edit;
 mod empty_list_guard;
+mod entry_ops;
 mod event_recording;
 mod flagged_queue;
 mod former_names;
+mod further_entries;
 mod held_lists;
 mod host_texts;
 mod inspection;
@@ -91,6 +93,7 @@ pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
 pub use distinct_addresses::needs_distinct_addresses;
+pub use entry_ops::OpWithEntries;
 #[doc(hidden)]
 pub use former_names::*;
 pub use held_lists::GUARD_MAX;
@@ -98,7 +101,7 @@ pub use host_texts::HostTexts;
 pub use inspection::{RowDetails, RowOverride, ServiceStatus};
 pub use listing_observer::ListingObserver;
 pub use masking::SilenceRules;
-pub use mirrored_rows::{BridgedRows, MirrorWrite, NativeRow};
+pub use mirrored_rows::{BridgedEntries, BridgedRows, FurtherByRow, MirrorWrite, NativeRow};
 pub use operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 pub use orphans::Fleet;
 pub use overrides::{Override, OverrideEdit};

@@ -1,18 +1,19 @@
 //! Rows that connections of this member publish. When a connection closes, its rows are removed.
 
-use std::sync::Arc;
-
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
+use hashbrown::hash_map::Entry;
 
 use crate::clock::event_time;
 use crate::events::{Author, Cause};
+use crate::model::entries::{Entries, read_alike};
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::{Published, RowHashes};
 use crate::registry::digest::{connection_row_id, contribution};
 use crate::registry::edit::Edit;
+use crate::registry::entry_ops::OpWithEntries;
 use crate::registry::operation::RowOp;
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::state::Registry;
@@ -41,7 +42,7 @@ impl Registry {
     }
 
     /// Replaces all rows that a connection of this member publishes for a service. A row that does not change keeps
-    /// its stamp. Of two instances with the same row key, the last one counts.
+    /// its stamp. Different instances with the same row key become the [`Entries`] of that row.
     ///
     /// # Errors
     /// [`UnknownClient`] when the connection was never opened or is closed.
@@ -78,8 +79,12 @@ impl Registry {
         let mut wanted = HashMap::with_capacity_and_hasher(instances.len(), FixedState::with_seed(self.seed));
         for instance in instances {
             let hash = instance.row_key().stable_hash(service);
-            if wanted.insert(hash, self.pooled(instance)).is_none() {
-                rows.push(hash);
+            match wanted.entry(hash) {
+                Entry::Occupied(known) => Entries::push_from_batch(known.into_mut(), self.pooled(instance)),
+                Entry::Vacant(place) => {
+                    place.insert(Entries::of(self.pooled(instance)));
+                    rows.push(hash);
+                }
             }
         }
         if former.is_empty() && wanted.is_empty() {
@@ -96,14 +101,14 @@ impl Registry {
             if !going.is_empty() {
                 let is_new = |hash: &&u64| !is_batch || edit.rows.publication_of(client, **hash).is_none();
                 let first_new = rows.iter().find(is_new).and_then(|hash| wanted.get(hash));
-                successor = first_new.map(|instance| instance.row_key());
+                successor = first_new.map(|entries| entries.first.row_key());
             }
             // Other members apply the rows one by one. With the new ones first, their list is never empty in between.
             for hash in &rows {
-                if let Some(instance) = wanted.remove(hash) {
+                if let Some(entries) = wanted.remove(hash) {
                     let row = edit.rows.find(*hash);
                     published.has_taken_over |= row.is_some_and(|row| row.has_other_connection(client));
-                    self.publish_own(edit, client, *hash, instance);
+                    self.publish_own(edit, client, *hash, entries);
                 }
             }
             if !going.is_empty() {
@@ -319,17 +324,16 @@ impl Registry {
         }
     }
 
-    pub(super) fn publish_own(
-        &self,
-        edit: &mut Edit<'_>,
-        client: ClientId,
-        hash: u64,
-        instance: Arc<Instance>,
-    ) {
+    pub(super) fn publish_own(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64, entries: Entries) {
+        let Entries {
+            first: instance,
+            further,
+        } = entries;
         let publisher = Publisher::Connection(client);
         if let Some(row) = edit.rows.find(hash)
             && let (Some(own), Some(shown)) = (row.publication(publisher), row.shown())
             && own.instance.reads_like(&instance)
+            && read_alike(edit.rows.further.of(hash, publisher), &further)
             && shown.publisher == publisher
             && !edit.rows.is_deregistered(own)
         {
@@ -340,6 +344,7 @@ impl Registry {
         edit.provenance.time = event_time(edit.now.wall, stamp.time);
         let publication = Publication::new(publisher, stamp, instance.clone());
         let former = edit.set(hash, &instance.row_key(), publication);
+        edit.rows.set_further(hash, publisher, further.clone());
         let id = connection_row_id(hash, client);
         let less = former.map_or(0, |p| contribution(id, p.stamp));
         let delta = contribution(id, stamp).wrapping_sub(less);
@@ -350,8 +355,8 @@ impl Registry {
             instance,
             stamp,
         };
-        edit.journal.record(
-            op,
+        edit.journal.record_run(
+            OpWithEntries { op, further },
             edit.provenance.clone(),
             &self.digests,
             edit.service.bucket,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use smallvec::{SmallVec, smallvec};
 
 use crate::clock::Stamp;
+use crate::model::entries::Entries;
 use crate::model::instance::Instance;
 use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
@@ -16,7 +17,7 @@ use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
 
 /// What a connection has published, and when.
-type Received = (ClientId, Arc<Instance>, Stamp);
+type Received = (ClientId, Entries, Stamp);
 /// Some publications of one service.
 pub(super) type Publications = SmallVec<[Received; 8]>;
 
@@ -40,7 +41,12 @@ impl Registry {
         stamp: Stamp,
         turn: &mut Turn<'_>,
     ) {
-        self.apply_publications(source, service, smallvec![(client, instance, stamp)], turn);
+        self.apply_publications(
+            source,
+            service,
+            smallvec![(client, Entries::of(instance), stamp)],
+            turn,
+        );
     }
 
     /// Does the same for several publications of one service. Readers get one new list for all of them.
@@ -78,14 +84,14 @@ impl Registry {
         &self,
         edit: &mut Edit<'_>,
         source: Source,
-        (client, instance, stamp): Received,
+        (client, entries, stamp): Received,
     ) -> Option<u64> {
         self.clock.observe(stamp.time);
-        let instance = self.pooled_arc(instance);
+        let instance = self.pooled_arc(entries.first);
         let key = instance.row_key();
         let (hash, publisher) = (key.stable_hash(&edit.service.key), Publisher::Connection(client));
         let is_orphan = source == Source::Orphans;
-        let publication = Publication {
+        let mut publication = Publication {
             is_orphan,
             ..Publication::new(publisher, stamp, instance)
         };
@@ -94,7 +100,23 @@ impl Registry {
         if !listing::admits(held.unwrap_or_default(), deregistered, &publication) {
             return None;
         }
+        let mut further: Vec<_> = entries
+            .further
+            .into_iter()
+            .map(|it| self.pooled_arc(it))
+            .collect();
+        // A member of 0.7.0 passes on only one entry of a publication.
+        let known_further = edit.rows.further.of(hash, publisher);
+        if known_further.len() > further.len()
+            && let Some(known) = edit
+                .rows
+                .publication_of(client, hash)
+                .filter(|known| known.stamp == stamp)
+        {
+            (publication.instance, further) = (known.instance.clone(), known_further.to_vec());
+        }
         let former = edit.set(hash, &key, publication).filter(|p| !p.is_orphan);
+        edit.rows.set_further(hash, publisher, further);
         if is_orphan {
             return Some(hash);
         }

@@ -1,15 +1,17 @@
 //! Finds rows by origin and bucket, for snapshots, and for comparisons and repairs when digests differ.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hashbrown::HashSet;
 
 use crate::clock::{Millis, Stamp};
 use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
-use crate::model::instance::RowKey;
+use crate::model::instance::{Instance, RowKey};
 use crate::registry::client_id::ClientId;
 use crate::registry::digest::{connection_row_id, contribution, version_of, versioned_row_id};
+use crate::registry::entry_ops::OpWithEntries;
 use crate::registry::operation::{RowOp, VersionedKind, VersionedValue};
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::service::Service;
@@ -31,6 +33,7 @@ struct Identified {
     id: u64,
     version: u64,
     op: RowOp,
+    further: Vec<Arc<Instance>>,
 }
 
 impl Registry {
@@ -43,7 +46,11 @@ impl Registry {
             .map(|(_, _, op)| op)
             .collect();
         for service in self.services_in(bucket) {
-            ops.extend(rows_of(&service, scope).into_iter().map(|r| r.op));
+            ops.extend(
+                rows_of(&service, scope)
+                    .into_iter()
+                    .flat_map(Identified::into_run),
+            );
             if graves {
                 ops.extend(graves_of(&service, scope));
             }
@@ -89,7 +96,9 @@ impl Registry {
     /// The rows of an origin in a bucket with these ids, as operations.
     pub fn rows_with_ids(&self, bucket: usize, origin: MemberId, ids: &HashSet<u64>) -> Vec<RowOp> {
         let rows = self.identified(bucket, origin).into_iter();
-        rows.filter(|r| ids.contains(&r.id)).map(|r| r.op).collect()
+        rows.filter(|r| ids.contains(&r.id))
+            .flat_map(Identified::into_run)
+            .collect()
     }
 
     /// The rows and records of an origin in a bucket.
@@ -101,6 +110,7 @@ impl Registry {
                 id,
                 version: version_of(stamp),
                 op,
+                further: Vec::new(),
             });
         let services = self.services_in(bucket);
         let rows = services.iter().flat_map(|s| rows_of(s, Scope::Origin(origin)));
@@ -119,6 +129,27 @@ impl Registry {
         }
     }
 
+    /// What [`Registry::known`] has returned, with the further entries of that version.
+    pub fn with_entries(&self, op: RowOp) -> OpWithEntries {
+        let further = match &op {
+            RowOp::Versioned {
+                service,
+                row,
+                stamp,
+                value: VersionedValue::Mirror(Some(_)),
+            } => self.service(service).and_then(|found| {
+                let rows = found.rows.lock();
+                let further = rows.further.of(row.stable_hash(service), Publisher::Mirror);
+                (rows.mirrored.get(row)?.stamp == *stamp).then(|| further.to_vec())
+            }),
+            _ => None,
+        };
+        OpWithEntries {
+            op,
+            further: further.unwrap_or_default(),
+        }
+    }
+
     /// Removes rows of connections that their origin no longer has. Returns the number of removed rows.
     pub fn forget_rows(
         &self,
@@ -128,7 +159,7 @@ impl Registry {
         turn: &mut Turn<'_>,
     ) -> usize {
         let mut n_removed = 0;
-        for op in self.rows_with_ids(bucket, origin, ids) {
+        for OpWithEntries { op, .. } in OpWithEntries::joined(self.rows_with_ids(bucket, origin, ids)) {
             if let RowOp::Publish {
                 client,
                 service,
@@ -158,6 +189,11 @@ impl Registry {
 }
 
 impl Identified {
+    fn into_run(self) -> impl Iterator<Item = RowOp> {
+        let Identified { op, further, .. } = self;
+        OpWithEntries { op, further }.into_run()
+    }
+
     fn digest(&self) -> u64 {
         match &self.op {
             RowOp::Publish { stamp, .. } | RowOp::Versioned { stamp, .. } | RowOp::Record { stamp, .. } => {
@@ -180,7 +216,9 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
             match publication.publisher {
                 Publisher::Connection(client) => {
                     if scope == Scope::Origin(client.origin) && !publication.is_orphan {
-                        found.push((key(), publish_op(service, row.hash, client, publication)));
+                        let mut published = publish_op(service, row.hash, client, publication);
+                        published.further = rows.further.of(row.hash, publication.publisher).to_vec();
+                        found.push((key(), published));
                     }
                 }
                 Publisher::Beats => {
@@ -211,10 +249,9 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
             key.stable_hash(&service.key),
             VersionedValue::Mirror(row.instance.clone()),
         );
-        found.push((
-            key.clone(),
-            versioned_op(service, hash, key.clone(), row.stamp, value),
-        ));
+        let mut mirrored = versioned_op(service, hash, key.clone(), row.stamp, value);
+        mirrored.further = rows.further.of(hash, Publisher::Mirror).to_vec();
+        found.push((key.clone(), mirrored));
     }
     drop(rows);
     found.sort_by(|a, b| (&a.0, a.1.id).cmp(&(&b.0, b.1.id)));
@@ -223,7 +260,9 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
 
 /// The versioned rows of a service, and its remembered removals.
 pub fn versioned_rows(service: &Service) -> impl Iterator<Item = RowOp> + use<> {
-    let rows = rows_of(service, Scope::Versioned).into_iter().map(|row| row.op);
+    let rows = rows_of(service, Scope::Versioned)
+        .into_iter()
+        .flat_map(Identified::into_run);
     rows.chain(graves_of(service, Scope::Versioned))
 }
 
@@ -268,6 +307,7 @@ fn publish_op(service: &Service, hash: u64, client: ClientId, publication: &Publ
             instance: publication.instance.clone(),
             stamp: publication.stamp,
         },
+        further: Vec::new(),
     }
 }
 
@@ -287,5 +327,6 @@ fn versioned_op(
             stamp,
             value,
         },
+        further: Vec::new(),
     }
 }

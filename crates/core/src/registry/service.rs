@@ -9,10 +9,12 @@ use hashbrown::{HashMap, HashTable};
 
 use crate::clock::{Millis, Stamp};
 use crate::events::{InstanceView, Since};
+use crate::model::entries::listed_beside;
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 use crate::registry::address_filter::AddressFilter;
 use crate::registry::client_id::ClientId;
+use crate::registry::further_entries::FurtherEntries;
 use crate::registry::masks::Mask;
 use crate::registry::operation::VersionedKind;
 use crate::registry::overrides::Override;
@@ -59,6 +61,7 @@ pub(crate) struct Rows {
     pub(crate) addresses: AddressFilter,
     pub(crate) overrides: HashMap<RowKey, OverrideRow, FixedState>,
     pub(crate) mirrored: BTreeMap<RowKey, MirroredRow>,
+    pub(crate) further: FurtherEntries,
     pub(crate) tombstones: Tombstones,
     /// The rows that the list does not show as they are.
     pub(crate) masks: BTreeMap<RowKey, Mask>,
@@ -128,6 +131,7 @@ impl Service {
                 last_change: 0,
                 awaits_cleaning: false,
                 mirrored: BTreeMap::new(),
+                further: FurtherEntries::default(),
                 changed_at: None,
                 n_usable: 0,
                 unusable_since: None,
@@ -248,6 +252,7 @@ impl Rows {
         }
         self.addresses.add(&publication.instance);
         let former = self.replace(hash, publication);
+        self.drop_outdated_entries(hash);
         if self.addresses.is_full() {
             self.renew_addresses();
         }
@@ -257,6 +262,43 @@ impl Rows {
             self.n_beating += usize::from(former.is_none());
         }
         former
+    }
+
+    /// Sets the further entries of the publication that a publisher has at a row.
+    pub(crate) fn set_further(&mut self, hash: u64, publisher: Publisher, entries: Vec<Arc<Instance>>) {
+        if entries.is_empty() && self.further.is_empty() {
+            return;
+        }
+        let row = self.table.find(hash, |row| row.hash == hash);
+        if let Some(publication) = row.and_then(|row| row.publication(publisher)) {
+            self.further.set(hash, publication, entries);
+        }
+    }
+
+    /// Further entries go with their publication.
+    fn drop_outdated_entries(&mut self, hash: u64) {
+        if !self.further.is_empty() {
+            let row = self.table.find(hash, |row| row.hash == hash);
+            self.further
+                .keep_only(hash, row.map_or(&[], |row| &row.publications));
+        }
+    }
+
+    /// The further entries that readers see beside a row, or would see without a quarantine.
+    pub(crate) fn listed_further(&self, key: &RowKey, service: &ServiceKey) -> Vec<Arc<Instance>> {
+        if self.further.is_empty() {
+            return Vec::new();
+        }
+        let hash = key.stable_hash(service);
+        let Some(shown) = self.find(hash).and_then(Row::shown) else {
+            return Vec::new();
+        };
+        let over = self.overrides.get(key).map(|o| &*o.value);
+        let further = self.further.of(hash, shown.publisher).iter();
+        listed_beside(
+            &overlaid(&shown.instance, over),
+            further.map(|entry| overlaid(entry, over)),
+        )
     }
 
     /// Makes room in the filter of addresses, and drops those that are gone.
@@ -334,6 +376,7 @@ impl Rows {
         {
             entry.remove();
         }
+        self.drop_outdated_entries(hash);
         match publisher {
             Publisher::Store | Publisher::Mirror => {
                 if removed.instance.is_persistent && !self.is_persistent(hash) {

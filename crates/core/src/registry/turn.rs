@@ -6,6 +6,7 @@ use crate::clock::Now;
 use crate::events::{Author, Provenance};
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::Digests;
+use crate::registry::entry_ops::OpWithEntries;
 use crate::registry::operation::RowOp;
 
 /// Log of the writes of this member, in the order in which the rows change.
@@ -16,6 +17,26 @@ pub trait ReplicationLog: Sync {
     /// Adds one operation to the log, and `delta` to the digest of this member in `bucket`. Both become visible
     /// together, so that a digest read at a position of the log covers exactly the operations up to there.
     fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64);
+
+    /// Does the same for an operation with further entries. A log that others read adds the whole run in one step.
+    fn record_run(
+        &self,
+        run: OpWithEntries,
+        provenance: Provenance,
+        digests: &Digests,
+        bucket: usize,
+        mut delta: u64,
+    ) {
+        for op in run.into_run() {
+            self.record(
+                op,
+                provenance.clone(),
+                digests,
+                bucket,
+                std::mem::take(&mut delta),
+            );
+        }
+    }
 }
 
 /// Services whose lists have changed for readers. A service may appear several times.

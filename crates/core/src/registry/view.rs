@@ -9,13 +9,14 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use smol_str::SmolStr;
 
+use crate::model::entries::listed_beside;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::answer_budget::{AnswerBudget, Kept, Measured};
 use crate::registry::chunk::{
     Chunk, Encoding, HostEncoder, MAX_CHUNK, SelectedChunks, join, text_size, without_comma,
 };
-use crate::registry::selection::{Selected, Selection};
+use crate::registry::selection::{Selected, Selection, show_as_healthy};
 use crate::sync::Mutex;
 
 /// Largest number of filtered answers that one view keeps.
@@ -141,6 +142,32 @@ impl ServiceView {
         self.chunks.iter().flat_map(|chunk| chunk.rows.iter())
     }
 
+    /// What lists have: each row, and its [further entries](crate::model::entries) after it.
+    pub fn entries(&self) -> impl Iterator<Item = &Arc<Instance>> + Clone {
+        self.chunks.iter().flat_map(|chunk| chunk.entries())
+    }
+
+    /// The further entries of a row.
+    pub fn further_entries(&self, key: &RowKey) -> &[Arc<Instance>] {
+        let chunk = self.chunks.get(self.chunk_of(&key.ip, key.port, &key.cluster));
+        let further = chunk.and_then(|it| {
+            it.further
+                .get(it.further_range((&key.ip, key.port, &key.cluster)))
+        });
+        further.unwrap_or_default()
+    }
+
+    /// The rows that have further entries.
+    pub(super) fn rows_with_entries(&self) -> impl Iterator<Item = &Arc<Instance>> {
+        let chunks = self.chunks.iter().filter(|chunk| !chunk.further.is_empty());
+        chunks.flat_map(|chunk| {
+            chunk
+                .rows
+                .iter()
+                .filter(|row| !chunk.further_range(row.row()).is_empty())
+        })
+    }
+
     /// The row with this key.
     pub fn get(&self, ip: &str, port: u16, cluster: &str) -> Option<&Arc<Instance>> {
         let chunk = self.chunks.get(self.chunk_of(ip, port, cluster))?;
@@ -171,6 +198,16 @@ impl ServiceView {
     /// The instances to which a reader with this `selection` sends calls.
     pub fn called(&self, selection: Selection<'_>) -> impl Iterator<Item = &Arc<Instance>> {
         selection.called(self.instances(), self.protection)
+    }
+
+    /// The entries that a reader with this `selection` gets. The protection threshold counts each row once.
+    pub fn select_entries(&self, selection: &Selection<'_>) -> Selected {
+        let mut selected = selection.select(self.entries(), None);
+        selected.reach_protection = selection.reaches_protection(self.instances(), self.protection);
+        if selected.reach_protection {
+            show_as_healthy(&mut selected.instances);
+        }
+        selected
     }
 
     /// True when a reader of all clusters sees all instances as healthy, although some are not.
@@ -219,7 +256,7 @@ impl ServiceView {
             let Selected {
                 instances,
                 reach_protection,
-            } = self.select(selection);
+            } = self.select_entries(selection);
             let hosts = without_comma(join(&self.service, instances.iter(), encoder));
             let encoded = EncodedHosts {
                 hosts,
@@ -289,6 +326,17 @@ impl ServiceView {
         changes: &[(RowKey, Option<Arc<Instance>>)],
         protection: Option<f64>,
     ) -> Self {
+        self.changed_with_entries(version, changes, protection, &|_| Vec::new())
+    }
+
+    /// Does the same, and gives each row that it sets the entries that `further` has for it.
+    pub fn changed_with_entries(
+        &self,
+        version: u64,
+        changes: &[(RowKey, Option<Arc<Instance>>)],
+        protection: Option<f64>,
+        further: &dyn Fn(&RowKey) -> Vec<Arc<Instance>>,
+    ) -> Self {
         let mut next = ServiceView::empty(self.service.clone(), version, self.budget.clone());
         next.chunks = self.chunks.clone();
         next.len = self.len;
@@ -297,7 +345,12 @@ impl ServiceView {
         next.text_size = self.text_size;
         next.protection = protection;
         for (key, row) in changes {
-            next.change(key, row.as_ref());
+            let further = row
+                .as_ref()
+                .map(|row| (row, further(key)))
+                .filter(|(_, it)| !it.is_empty());
+            let further = further.map(|(row, further)| listed_beside(row, further));
+            next.change(key, row.as_ref(), further.unwrap_or_default());
         }
         next
     }
@@ -314,7 +367,7 @@ impl ServiceView {
             .min(self.chunks.len().saturating_sub(1))
     }
 
-    fn change(&mut self, key: &RowKey, row: Option<&Arc<Instance>>) {
+    fn change(&mut self, key: &RowKey, row: Option<&Arc<Instance>>, further: Vec<Arc<Instance>>) {
         if self.chunks.is_empty() {
             self.chunks.push(Chunk::of(Vec::new()));
         }
@@ -324,6 +377,15 @@ impl ServiceView {
         };
         let chunk = Arc::make_mut(shared);
         chunk.forget_text();
+        if !further.is_empty() || !chunk.further.is_empty() {
+            self.text_size += further.iter().map(|entry| text_size(entry)).sum::<usize>();
+            let place = chunk.further_range((&key.ip, key.port, &key.cluster));
+            self.text_size -= chunk
+                .further
+                .splice(place, further)
+                .map(|entry| text_size(&entry))
+                .sum::<usize>();
+        }
         let found = chunk
             .rows
             .binary_search_by(|i| compare(i, &key.ip, key.port, &key.cluster));
@@ -338,8 +400,8 @@ impl ServiceView {
         };
         let n_rows = chunk.rows.len();
         if n_rows > MAX_CHUNK {
-            let upper = chunk.rows.split_off(n_rows / 2);
-            self.chunks.insert(at_chunk + 1, Chunk::of(upper));
+            let upper = chunk.split_off(n_rows / 2);
+            self.chunks.insert(at_chunk + 1, upper);
         } else if n_rows == 0 {
             self.chunks.remove(at_chunk);
         } else if n_rows < MAX_CHUNK / 4 && former.is_some() && row.is_none() {
@@ -365,14 +427,16 @@ impl ServiceView {
         if fits {
             let next = self.chunks.remove(at + 1);
             if let Some(chunk) = self.chunks.get_mut(at) {
-                Arc::make_mut(chunk).rows.extend(next.rows.iter().cloned());
+                let chunk = Arc::make_mut(chunk);
+                chunk.rows.extend(next.rows.iter().cloned());
+                chunk.further.extend(next.further.iter().cloned());
             }
         }
     }
 }
 
 fn compare(instance: &Instance, ip: &str, port: u16, cluster: &str) -> Ordering {
-    (instance.ip.as_str(), instance.port, instance.cluster.as_str()).cmp(&(ip, port, cluster))
+    instance.row().cmp(&(ip, port, cluster))
 }
 
 #[cfg(test)]
@@ -429,7 +493,7 @@ mod tests {
     }
 
     fn slow_text(view: &ServiceView, clusters: &str, healthy_only: bool) -> String {
-        let selected = view.select(&Selection {
+        let selected = view.select_entries(&Selection {
             clusters: Some(&clusters.into()),
             healthy_only,
         });
@@ -446,13 +510,13 @@ mod tests {
         /// answer equals the one made without caches.
         #[test]
         fn equals_a_sorted_map(
-            changes in proptest::collection::vec((0u16..300, 0u8..6, proptest::bool::ANY), 1..600),
+            changes in proptest::collection::vec((0u16..300, 0u8..6, proptest::bool::ANY, 0u8..3), 1..600),
             protection in proptest::option::of(0.5..1.0),
             budget in proptest::sample::select(&[0, 30_000, 1 << 20][..]),
         ) {
             let mut view = fresh(budget);
             let mut model = BTreeMap::new();
-            for (n, (port, kind, remove)) in changes.into_iter().enumerate() {
+            for (n, (port, kind, remove, n_further)) in changes.into_iter().enumerate() {
                 let mut instance = Instance::at("10.0.0.1", port);
                 instance.weight = n as f64;
                 instance.healthy = kind != 1;
@@ -461,22 +525,26 @@ mod tests {
                     instance.cluster = "c1".into();
                 }
                 let key = instance.row_key();
-                let row = (!remove).then(|| Arc::new(instance));
+                let entry = |n| Arc::new(Instance { weight: instance.weight + f64::from(n), ..instance.clone() });
+                let entries: Vec<_> = (0..=n_further).map(entry).collect();
+                let row = (!remove).then(|| entries[0].clone());
                 match &row {
-                    Some(row) => model.insert(key.clone(), row.clone()),
+                    Some(_) => model.insert(key.clone(), entries.clone()),
                     None => model.remove(&key),
                 };
-                view = view.changed(n as u64 + 1, &[(key, row)], protection);
+                view = view.changed_with_entries(n as u64 + 1, &[(key, row)], protection, &|_| entries[1..].to_vec());
                 if n % 7 == 0 {
                     text(&view, "", false);
                 }
             }
             prop_assert_eq!(view.len(), model.len());
-            prop_assert_eq!(view.text_size(), model.values().map(|row| text_size(row)).sum::<usize>());
+            prop_assert_eq!(view.text_size(), model.values().flatten().map(|row| text_size(row)).sum::<usize>());
             let view = Arc::new(view);
-            prop_assert!(view.instances().eq(model.values()));
-            for (key, row) in &model {
-                prop_assert_eq!(view.get(&key.ip, key.port, &key.cluster), Some(row));
+            prop_assert!(view.instances().eq(model.values().map(|entries| &entries[0])));
+            prop_assert!(view.entries().eq(model.values().flatten()));
+            for (key, entries) in &model {
+                prop_assert_eq!(view.get(&key.ip, key.port, &key.cluster), entries.first());
+                prop_assert_eq!(view.further_entries(key), &entries[1..]);
             }
             for clusters in ["", "c1", "DEFAULT,c1", "zz"] {
                 for healthy_only in [false, true] {

@@ -13,7 +13,7 @@ use crate::links::peers::Peer;
 use crate::links::send::{MAX_IDS, MAX_WANTED};
 use crate::links::staged::RowsIn;
 
-use crate::message::convert::row_op;
+use crate::message::convert::runs;
 use crate::message::{Fixed64, Op, Reply};
 use crate::turn::{Effect, Turn};
 
@@ -160,9 +160,9 @@ impl Links {
         turn: &mut Turn<'_>,
     ) {
         let mut back = Vec::new();
-        for op in rows {
-            let offered = row_op(op, origin);
-            if let Some(deregistration) = self.registry.deregistration_of(&offered) {
+        for run in runs(rows, origin) {
+            let offered = &run.op;
+            if let Some(deregistration) = self.registry.deregistration_of(offered) {
                 back.push(deregistration);
                 continue; // The member will withdraw the row, or publish it again.
             }
@@ -170,13 +170,13 @@ impl Links {
             if let Some(subject) = offered.subject() {
                 self.repairs.note(peer.id, subject, false, turn.now);
             }
-            let ours = self.registry.known(&offered);
-            if let Some(newer) = ours.filter(|ours| ours.replaces(&offered)) {
-                back.push(newer);
+            let ours = self.registry.known(offered);
+            if let Some(newer) = ours.filter(|ours| ours.replaces(offered)) {
+                back.extend(self.registry.with_entries(newer).into_run());
                 continue;
             }
             turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
-                self.registry.apply(offered, Source::Log, turn);
+                self.registry.apply_with_entries(run, Source::Log, turn);
             });
         }
         inbound.offer(back);
@@ -201,33 +201,26 @@ impl Links {
     /// removal again.
     pub(super) fn take_offer(&self, peer: &Peer, rows: Vec<Op>, turn: &mut Turn<'_>) {
         let mut back = Vec::new();
-        for op in rows {
-            let offered = row_op(op, peer.id);
+        for run in runs(rows, peer.id) {
+            let offered = &run.op;
             let Some(stamp) = offered.version() else {
                 continue;
             };
-            let ours = self.known_since(&offered);
+            let ours = self.known_since(offered);
             let is_unknown = ours.is_none();
-            if let Some(ours) = ours.filter(|ours| ours.replaces(&offered)) {
-                back.push(ours);
+            if let Some(ours) = ours.filter(|ours| ours.replaces(offered)) {
+                back.extend(self.registry.with_entries(ours).into_run());
                 continue;
             }
             let repair = Provenance::at(stamp.member, Cause::Repair);
-            turn.with_provenance(repair, |turn| match offered {
+            turn.with_provenance(repair, |turn| match run.op {
                 RowOp::Versioned {
                     service, row, value, ..
-                } => {
-                    let held = Versioned { stamp, value };
-                    if self.has_written(stamp) && is_unknown {
-                        self.registry.remove_again(&service, &row, &held, turn);
-                    } else {
-                        self.registry.apply_versioned(&service, &row, held, turn);
-                    }
+                } if self.has_written(stamp) && is_unknown => {
+                    self.registry
+                        .remove_again(&service, &row, &Versioned { stamp, value }, turn);
                 }
-                RowOp::Record { key, record, .. } => {
-                    self.registry.apply_record(&key, record, stamp, turn);
-                }
-                RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => {}
+                _ => self.registry.apply_with_entries(run, Source::Log, turn),
             });
             self.repairs.rows.add();
         }

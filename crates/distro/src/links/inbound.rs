@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use rollcall_core::registry::{Heard, RowOp};
+use rollcall_core::registry::{Heard, OpWithEntries, RowOp};
 use rollcall_core::{MemberId, Millis};
 
 use crate::batches::next_batch;
@@ -186,7 +186,8 @@ impl Inbound {
     /// Queues rows for the member. What does not fit is found again at the next digest.
     pub(super) fn offer(&mut self, rows: impl IntoIterator<Item = RowOp>) {
         let room = MAX_OFFERS.saturating_sub(self.offers.len());
-        self.offers.extend(rows.into_iter().take(room));
+        let runs = OpWithEntries::joined(rows).take(room);
+        self.offers.extend(runs.flat_map(OpWithEntries::into_run));
     }
 
     /// The next reply.

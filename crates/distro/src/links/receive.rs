@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rollcall_core::events::{Cause, Provenance};
-use rollcall_core::registry::{Heard, RowOp, Source};
+use rollcall_core::registry::{Heard, OpWithEntries, RowOp, Source};
 use rollcall_core::{MemberId, Millis, RowKey, ServiceKey};
 
 use crate::epoch::Process;
@@ -287,12 +287,17 @@ impl Links {
         let is_of_this_side = |since| peer.arrivals.lock().has_left_after(since);
         let are_ends_certain =
             turn.defers && !self.lifecycle.unconfirmed_since().is_some_and(is_of_this_side);
-        let mut provenances = provenances.into_iter();
-        for op in ops {
-            let op = row_op(op, peer.id);
-            let told = provenances.next().flatten().map(|told| told.at(peer.id));
+        let provenances = provenances.into_iter().chain(std::iter::repeat_with(|| None));
+        let mut ops = ops
+            .into_iter()
+            .map(|op| row_op(op, peer.id))
+            .zip(provenances)
+            .peekable();
+        while let Some((op, told)) = ops.next() {
+            let run = OpWithEntries::with_run(op, |op| Some(ops.next_if(|(next, _)| next.continues(op))?.0));
+            let (op, told) = (&run.op, told.map(|told| told.at(peer.id)));
             let provenance = told.unwrap_or_else(|| op.implied_provenance());
-            if let RowOp::ClientGone { client } = op
+            if let RowOp::ClientGone { client } = *op
                 && !are_ends_certain
                 && self.orphans.keep_ended(client, provenance.cause, turn).is_some()
             {
@@ -303,7 +308,9 @@ impl Links {
                 matches!(op, RowOp::Withdraw { .. }) && provenance.cause == Cause::ConnectionClosed;
             let defers = turn.defers || (has_moved && self.is_any_backlog_arriving(turn.now.mono));
             self.defer_if(defers, turn, |turn| {
-                turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
+                turn.with_provenance(provenance, |turn| {
+                    self.registry.apply_with_entries(run, Source::Log, turn)
+                });
             });
         }
         inbound.is_ack_due = true;

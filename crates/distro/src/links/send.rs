@@ -10,7 +10,7 @@ use rollcall_core::registry::{N_BUCKETS, RowOp, Versioned};
 use rollcall_core::{MemberId, Now};
 
 use crate::batches::{Batch, MAX_ROWS};
-use crate::codec::{MIRROR_FORMAT, PROVENANCE_FORMAT};
+use crate::codec::{ENTRIES_FORMAT, MIRROR_FORMAT, PROVENANCE_FORMAT};
 use crate::faults::Fault;
 use crate::links::inbound::LinkId;
 use crate::links::outbound::Outbound;
@@ -80,6 +80,9 @@ impl Links {
         if outbound.format < MIRROR_FORMAT {
             frame.drop_mirrored();
         }
+        if outbound.format < ENTRIES_FORMAT {
+            frame.drop_further_entries();
+        }
         Some(frame)
     }
 
@@ -136,12 +139,17 @@ impl Links {
                 let (mut batch, mut n_ends) = (Batch::default(), 0);
                 let (mut ops, mut provenances) = (Vec::new(), Vec::new());
                 let is_traced = outbound.format >= PROVENANCE_FORMAT;
+                let mut former = None;
                 for ((op, provenance), seq) in logged.iter().zip(first..) {
+                    let is_further_entry = former.replace(op).is_some_and(|former| op.continues(former));
                     let op = match seq <= outbound.missed_until {
                         true => self.renewed(op),
                         false => Cow::Borrowed(op),
                     };
-                    if n_ends == MAX_ENDS || !batch.add(op.size() + provenance.size()) {
+                    let n_bytes = op.size() + provenance.size();
+                    if is_further_entry {
+                        batch.extend(n_bytes);
+                    } else if n_ends == MAX_ENDS || !batch.add(n_bytes) {
                         break;
                     }
                     n_ends += usize::from(matches!(*op, RowOp::ClientGone { .. }));
@@ -169,7 +177,11 @@ impl Links {
     /// that is gone.
     fn renewed<'a>(&self, op: &'a RowOp) -> Cow<'a, RowOp> {
         match (self.known_since(op), op) {
-            (Some(known), _) if known.replaces(op) => Cow::Owned(known),
+            (Some(known), _) if known.replaces(op) => match self.registry.with_entries(known) {
+                known if known.further.is_empty() => Cow::Owned(known.op),
+                // One operation cannot stand for several entries. The row is still there, and its writer sends them.
+                _ => Cow::Borrowed(op),
+            },
             // The row was removed so long ago that the removal is forgotten.
             (
                 None,

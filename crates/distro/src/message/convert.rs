@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use rollcall_core::registry::{
-    ClientId, ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Override, OverrideEdit, Quarantine,
-    Record, RecordKey, RowOp, ServiceSettings, VersionedValue,
+    ClientId, ClusterSettings, Guarded, HiddenRows, NamespaceSettings, OpWithEntries, Override, OverrideEdit,
+    Quarantine, Record, RecordKey, RowOp, ServiceSettings, VersionedValue,
 };
 use rollcall_core::{Instance, MemberId, Metadata, Millis, RowKey, ServiceKey, Stamp};
 use smol_str::SmolStr;
@@ -340,6 +340,11 @@ impl From<&RowOp> for Op {
             },
         }
     }
+}
+
+/// The operations as the registry applies them, each with the further entries of its row.
+pub(crate) fn runs(ops: Vec<Op>, origin: MemberId) -> impl Iterator<Item = OpWithEntries> {
+    OpWithEntries::joined(ops.into_iter().map(move |op| row_op(op, origin)))
 }
 
 /// The operation as the registry applies it. Rows of connections belong to `origin`.

@@ -202,6 +202,23 @@ impl Frame {
             _ => {}
         }
     }
+
+    /// Leaves out the further entries of rows, for a member whose format has none.
+    #[cold]
+    pub(crate) fn drop_further_entries(&mut self) {
+        match self {
+            Frame::Ops { ops, .. } | Frame::TracedOps { ops, .. } => {
+                let runs = ops.chunk_by_mut(|former, op| op.continues(former));
+                runs.flat_map(|run| run.iter_mut().skip(1))
+                    .for_each(|op| *op = Op::NOTHING);
+            }
+            Frame::SnapshotRows { rows, .. }
+            | Frame::Orphans { rows, .. }
+            | Frame::Rows { rows }
+            | Frame::RowsOf { rows, .. } => rows.dedup_by(|op, former| op.continues(former)),
+            _ => {}
+        }
+    }
 }
 
 /// From the member that accepts.

@@ -23,7 +23,7 @@ use crate::disk_format::DiskSnapshotPart;
 use crate::faults::Fault;
 use crate::lifecycle::Lifecycle;
 use crate::links::peers::Peers;
-use crate::message::convert::row_op;
+use crate::message::convert::runs;
 use crate::message::{ColdStart, Op, Probe};
 use crate::orphans::{Orphans, ShownBy};
 use crate::start::disk_snapshot_writer::{DiskSnapshotTime, MAX_WRITE_BACKOFF};
@@ -220,8 +220,8 @@ impl DiskSnapshotLoader {
     }
 
     fn apply_all(&self, origin: MemberId, rows: Vec<Op>, turn: &mut Turn<'_>) {
-        for op in rows {
-            self.registry.apply(row_op(op, origin), Source::Log, turn);
+        for run in runs(rows, origin) {
+            self.registry.apply_with_entries(run, Source::Log, turn);
         }
     }
 
