@@ -137,10 +137,10 @@ pub(super) fn endpoints(
         .registry()
         .service(service)
         .map(|found| found.shown());
-    view.iter()
-        .flat_map(|view| view.called(Selection::default()))
-        .cloned()
-        .collect()
+    let listed = view.map(|view| view.select_entries(&Selection::default()).instances);
+    let mut called = listed.unwrap_or_default();
+    called.retain(|entry| entry.is_usable());
+    called
 }
 
 /// The manifests that the sender may read and whose names match, by name.
