@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rollcall_api_types::site_polls::{ListsBucket, ListsUnready, N_BUCKETS, PolledInstance, PolledService};
 use rollcall_core::registry::WriteRules;
-use rollcall_core::{Instance, Limits, Metadata, RemoteList, limits};
+use rollcall_core::{Entries, Instance, Limits, Metadata, RemoteList, limits};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::error::PollError;
@@ -27,7 +27,7 @@ pub fn index_of(grouped_name: &str) -> usize {
 pub struct Bucket {
     pub(crate) index: usize,
     pub(crate) digest: u64,
-    /// Sorted by group and name, and their instances by row key. None is empty.
+    /// Sorted by group and name, and their instances by row key, the first entry of a row first. None is empty.
     pub(crate) lists: Vec<RemoteList>,
     pub(crate) skipped: Vec<String>,
     pub(crate) n_skipped: usize,
@@ -85,10 +85,10 @@ impl Bucket {
                 ),
             }
         }
-        instances.sort_by_key(|instance| instance.row_key());
-        instances.dedup_by_key(|instance| instance.row_key());
+        let rows = Entries::by_row(instances);
+        let instances: Vec<_> = rows.iter().flat_map(Entries::iter).cloned().collect();
         if !instances.is_empty() {
-            self.n_instances += instances.len();
+            self.n_instances += rows.len();
             self.n_bytes += SERVICE_BYTES + 2 * name.len();
             self.lists.push(RemoteList {
                 group: service.group.as_str().into(),
@@ -155,11 +155,11 @@ impl Bucket {
         });
         let listed = &mut self.lists[at].instances;
         self.n_bytes += instances.iter().map(|it| bytes_of(it)).sum::<usize>();
-        self.n_instances -= listed.len();
-        instances.append(listed);
+        let replaced: HashSet<_> = instances.iter().map(|it| it.row_key()).collect();
+        let known: HashSet<_> = listed.iter().map(|it| it.row_key()).collect();
+        self.n_instances += replaced.difference(&known).count();
+        instances.extend(listed.drain(..).filter(|it| !replaced.contains(&it.row_key())));
         instances.sort_by_key(|instance| instance.row_key());
-        instances.dedup_by_key(|instance| instance.row_key());
-        self.n_instances += instances.len();
         *listed = instances;
     }
 
@@ -168,12 +168,15 @@ impl Bucket {
         for list in &mut self.lists {
             let Some(known) = former.find(list) else { continue };
             for instance in &mut list.instances {
-                if let Ok(at) = known
+                let row = instance.row_key();
+                let start = known.instances.partition_point(|it| it.row_key() < row);
+                let mut entries = known
                     .instances
-                    .binary_search_by_key(&instance.row_key(), |it| it.row_key())
-                    && known.instances[at] == *instance
-                {
-                    *instance = known.instances[at].clone();
+                    .iter()
+                    .skip(start)
+                    .take_while(|it| it.row_key() == row);
+                if let Some(equal) = entries.find(|it| *it == instance) {
+                    *instance = equal.clone();
                 }
             }
         }

@@ -16,6 +16,10 @@ use crate::error::UnusableFile;
 /// Ends with the version of the format.
 const MAGIC: &[u8] = b"RCSITE\x00\x01";
 
+/// Ends a line whose rows have all their entries. 0.7.0 has saved one entry of each row under the digest of all, and reads the
+/// space as a part of the JSON.
+const WHOLE_LINE_END: &[u8] = b" \n";
+
 /// What a file has.
 #[derive(Debug)]
 pub struct SavedLists {
@@ -71,7 +75,7 @@ pub fn encode(
             digest: format!("{digest:x}"),
             services: services.collect(),
         })?;
-        line.push(b'\n');
+        line.extend_from_slice(WHOLE_LINE_END);
         checksum = xxh3_64_with_seed(&line, checksum);
         out.write_all(&line)?;
     }
@@ -94,7 +98,12 @@ pub fn decode(file_id: u64, bytes: &[u8], now: Millis) -> Result<SavedLists, Unu
     for line in lines.split_inclusive(|byte| *byte == b'\n') {
         checksum = xxh3_64_with_seed(line, checksum);
         let polled = serde_json::from_slice(line).map_err(|_| UnusableFile)?;
-        buckets.push(Bucket::decode(polled).map_err(|_| UnusableFile)?);
+        let mut bucket = Bucket::decode(polled).map_err(|_| UnusableFile)?;
+        if !line.ends_with(WHOLE_LINE_END) {
+            // No sender has this digest, so the next poll fetches the bucket again.
+            bucket.digest = !bucket.digest;
+        }
+        buckets.push(bucket);
     }
     match checksum.to_le_bytes() == *expected {
         true => Ok(SavedLists {

@@ -167,7 +167,7 @@ fn encode_service(view: &ServiceView, too_large: bool) -> PolledService {
         protection: view.protection(),
         instances: match too_large {
             true => Vec::new(),
-            false => view.instances().map(encode_instance).collect(),
+            false => view.entries().map(encode_instance).collect(),
         },
         too_large,
     }

@@ -4,7 +4,7 @@ use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
-use rollcall_core::registry::{HiddenRows, Quarantine};
+use rollcall_core::registry::{FurtherByRow, HiddenRows, Quarantine};
 use rollcall_core::{Freshness, Instance, Registry, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
@@ -27,6 +27,8 @@ pub struct Borrowing {
     pub borrowed: Vec<(ServiceKey, Vec<Arc<Instance>>)>,
     remaining: Option<Vec<Arc<Instance>>>,
     unserved: Vec<SmolStr>,
+    /// The lists of the sources, for the further entries of the rows that they lend.
+    lenders: Vec<Arc<ServiceView>>,
     /// The protection threshold of the source, if it lends unhealthy instances as the last resort.
     protection: Option<f64>,
     /// The sources that were needed for the decision.
@@ -118,6 +120,7 @@ impl Borrowing {
             unserved: choice.unserved,
             protection: choice.protection,
             consulted,
+            lenders: lists.into_iter().flatten().map(|list| list.view).collect(),
         }
     }
 
@@ -139,11 +142,28 @@ impl Borrowing {
         let instances = own_part(own, self.remaining.as_deref())
             .chain(self.borrowed.iter().flat_map(|(_, instances)| instances));
         let rows: Vec<_> = instances.map(|i| (i.row_key(), Some(i.clone()))).collect();
-        Some(Arc::new(registry.empty_view(own.service()).changed(
+        let further = self.further_entries(own);
+        Some(Arc::new(registry.empty_view(own.service()).changed_with_entries(
             self.list_version,
             &rows,
             self.protection,
+            &|row| further.get(row).cloned().unwrap_or_default(),
         )))
+    }
+
+    /// A row brings the further entries that it has in its own list.
+    fn further_entries(&self, own: &ServiceView) -> FurtherByRow {
+        let lent = self.borrowed.iter().flat_map(|(source, instances)| {
+            let lender = self.lenders.iter().find(|view| view.service() == source);
+            lender
+                .into_iter()
+                .flat_map(move |view| instances.iter().map(move |row| (&**view, row)))
+        });
+        let rows = own_part(own, self.remaining.as_deref())
+            .map(|row| (own, row))
+            .chain(lent);
+        let further = rows.map(|(view, row)| (row.row_key(), view.further_entries(&row.row_key()).to_vec()));
+        further.filter(|(_, entries)| !entries.is_empty()).collect()
     }
 }
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use rollcall_core::registry::FurtherByRow;
 use rollcall_core::sync::{Mutex, RwLock};
-use rollcall_core::{Freshness, Registry, RemoteList, RemoteNamespace, ServiceKey, ServiceView};
+use rollcall_core::{Entries, Freshness, Registry, RemoteList, RemoteNamespace, ServiceKey, ServiceView};
 use smol_str::{SmolStr, ToSmolStr};
 
 /// Hears of each remote service that comes or goes, whatever the freshness of its source. It must not call the node.
@@ -147,14 +148,19 @@ impl RemoteViews {
             .read()
             .get(key.namespace())
             .and_then(|source| source.views.get(key).cloned());
-        let rows: Vec<_> = list
-            .instances
-            .into_iter()
-            .map(|i| (i.row_key(), Some(i)))
-            .collect();
-        let view = registry.empty_view(key).changed(version, &rows, list.protection);
+        let (mut rows, mut further) = (Vec::new(), FurtherByRow::new());
+        for entries in Entries::by_row(list.instances) {
+            let row = entries.first.row_key();
+            further.extend((!entries.further.is_empty()).then(|| (row.clone(), entries.further)));
+            rows.push((row, Some(entries.first)));
+        }
+        let view = registry
+            .empty_view(key)
+            .changed_with_entries(version, &rows, list.protection, &|row| {
+                further.get(row).cloned().unwrap_or_default()
+            });
         let is_equal = former.as_ref().map_or(view.is_empty(), |former| {
-            former.protection() == view.protection() && former.instances().eq(view.instances())
+            former.protection() == view.protection() && former.entries().eq(view.entries())
         });
         (!is_equal).then(|| ChangedView {
             view: Arc::new(view),
