@@ -3,11 +3,13 @@
 //! One bad row makes Nacos refuse a whole batch, and its limits are settings that the bridge cannot read. So a refused
 //! batch is sent again with half of its new rows, until the bad one is known. Each attempt has all removals.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rollcall_core::registry::FurtherByRow;
 use rollcall_core::{Instance, Metadata, Millis, RowKey};
-use smol_str::format_smolstr;
+use smol_str::{SmolStr, format_smolstr};
 
 use crate::message::{Failure, ID_PREFIX, Request, Rows};
 
@@ -103,17 +105,44 @@ impl Batch {
 
 /// The request for these rows. Nacos shows two copies as one row only if their ids and the orders of their keys are equal.
 pub(crate) fn registration(rows: &Rows) -> Request {
-    let exported = |instance: &Arc<Instance>| {
+    let exported = |(key, instance): (&RowKey, &Arc<Instance>)| {
         let mut pairs: Vec<_> = instance.metadata.iter().cloned().collect();
         pairs.sort_unstable();
-        let Instance {
-            ip, port, cluster, ..
-        } = &**instance;
         Instance {
             metadata: Metadata::from_pairs(pairs),
-            instance_id: Some(format_smolstr!("{ID_PREFIX}{ip}#{port}#{cluster}")),
+            instance_id: Some(id_of(key)),
             ..(**instance).clone()
         }
     };
-    Request::Register(rows.values().map(exported).collect())
+    Request::Register(rows.iter().map(exported).collect())
+}
+
+fn id_of(RowKey { ip, port, cluster }: &RowKey) -> SmolStr {
+    format_smolstr!("{ID_PREFIX}{ip}#{port}#{cluster}")
+}
+
+/// `rows` and their enabled further entries. Nacos takes or refuses each entry by itself, so each gets a key, and by that an id,
+/// of its own: that of its row with a number, as in `10.0.0.1#20880#DEFAULT#2`.
+pub(crate) fn with_further_entries<'a>(rows: &'a Rows, further: &FurtherByRow) -> Cow<'a, Rows> {
+    let mut all = Cow::Borrowed(rows);
+    for (row, entries) in further {
+        let Some(first) = rows.get(row) else { continue };
+        for (number, entry) in (2..).zip(entries).filter(|(_, it)| it.enabled == first.enabled) {
+            let cluster = format_smolstr!("{}#{number}", row.cluster);
+            all.to_mut().insert(
+                RowKey {
+                    cluster,
+                    ..row.clone()
+                },
+                entry.clone(),
+            );
+        }
+    }
+    all
+}
+
+/// True for the id of a further entry that a bridge has exported at this row.
+pub(crate) fn is_further_entry(id: &str, row: &RowKey) -> bool {
+    id.strip_prefix(id_of(row).as_str())
+        .is_some_and(|rest| rest.starts_with('#'))
 }

@@ -40,10 +40,11 @@ impl Difference {
     }
 }
 
-/// `listed` are the instances of Nacos. `hybrid` is the time of the hybrid clock. `is_gone` tells whether the list can be trusted to lack a row.
+/// `listed` are the instances of Nacos, and `has_same_entries` tells whether a row has their further entries.
+/// `hybrid` is the time of the hybrid clock. `is_gone` tells whether the list can be trusted to lack a row.
 pub(crate) fn compare(
     here: &BridgedRows,
-    listed: &Rows,
+    (listed, has_same_entries): (&Rows, impl Fn(&RowKey) -> bool),
     is_protected: bool,
     hybrid: Millis,
     mut is_gone: impl FnMut(&RowKey) -> bool,
@@ -91,7 +92,7 @@ pub(crate) fn compare(
             }),
             None => listed.clone(),
         };
-        if known.is_some_and(|known| known.reads_like(&wanted)) {
+        if known.is_some_and(|known| known.reads_like(&wanted)) && has_same_entries(key) {
             continue;
         }
         match refusal(&wanted, known.is_none()) {

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use rollcall_core::events::Cause;
-use rollcall_core::registry::{BridgedRows, MirrorWrite};
+use rollcall_core::model::entries::read_alike;
+use rollcall_core::registry::{BridgedRows, FurtherByRow, MirrorWrite};
 use rollcall_core::{Instance, Millis, RowKey, ServiceKey, Turn};
 
 use crate::comparison::compare;
@@ -40,6 +41,9 @@ pub(crate) struct Import {
     pub(crate) list: Option<(SortedList, Millis)>,
     /// Rows of earlier lists since the last comparison. If one is missing now, it has left, also during the warm-up.
     listed_before: BTreeSet<RowKey>,
+    /// True when the members have changed since the last comparison. One may have loaded from a member of 0.7.0, and so lack
+    /// further entries, which no digest shows. The rows with such entries are written again.
+    pub(crate) repeats_entries: bool,
     pub(crate) refused: Vec<Refused>,
     pub(crate) inspection: Inspection,
     pub(crate) tracking: Tracking,
@@ -53,6 +57,8 @@ pub(crate) struct Import {
 pub(crate) struct Local<'a> {
     pub(crate) service: &'a ServiceKey,
     pub(crate) rows: &'a BridgedRows,
+    /// The further entries of the mirrored rows.
+    pub(crate) further: &'a FurtherByRow,
     pub(crate) exportable: &'a Rows,
     pub(crate) export: &'a Export,
 }
@@ -243,21 +249,34 @@ impl Import {
             inspection: &mut self.inspection,
             tracking: &mut self.tracking,
         };
+        let repeats_entries = std::mem::take(&mut self.repeats_entries);
+        let has_same_entries = |row: &RowKey| match (local.further.get(row), list.further.get(row)) {
+            (Some(known), Some(listed)) => !repeats_entries && read_alike(known, listed),
+            (known, listed) => known.is_none() && listed.is_none(),
+        };
         let found = compare(
             here,
-            &wanted,
+            (&wanted, has_same_entries),
             list.is_protected,
             member.registry().clock().wall(turn.now),
             |row| removals.is_gone(row),
-            |instance, is_new| member.refusal(service, instance, is_new),
+            |instance, is_new| {
+                let further = list.further.get(&instance.row_key()).into_iter().flatten();
+                let mut entries = std::iter::once(instance).chain(further.map(|entry| &**entry));
+                entries.find_map(|entry| member.refusal(service, entry, is_new))
+            },
         );
         // An override that has outlived its row shows only once the row is written.
         let is_disabled = |write: &MirrorWrite| matches!(write, MirrorWrite::Put(it) if !it.enabled);
         let has_disabled = found.writes.iter().any(is_disabled);
         let second_look = has_disabled.then_some(now + RECHECK_DELAY);
-        member
-            .registry()
-            .write_mirrored(service, found.writes, Cause::Mirrored, turn);
+        member.registry().write_mirrored_with_entries(
+            service,
+            found.writes,
+            &list.further,
+            Cause::Mirrored,
+            turn,
+        );
         let due = look
             .due
             .into_iter()

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use rollcall_core::{Instance, Millis, Registry, RowKey, ServiceKey, Turn};
 use smol_str::SmolStr;
 
+use crate::batch::with_further_entries;
 use crate::export::{Export, ExportedCopy, exportable};
 use crate::import::{Import, Local};
 use crate::links::Links;
@@ -261,6 +262,9 @@ impl Machine {
             (self.view, self.peers_exported) = (view, None);
             let known = self.names.values().flatten().chain(self.services.keys());
             self.marked.extend(known.cloned());
+            self.services
+                .values_mut()
+                .for_each(|service| service.import.repeats_entries = true);
             self.changes.clear();
             self.tick(member.registry(), now);
         }
@@ -298,7 +302,7 @@ impl Machine {
                 return;
             }
         }
-        let here = member.registry().bridged_rows(&key);
+        let (here, entries) = member.registry().bridged_rows_and_entries(&key);
         let is_named = self
             .names
             .get(key.namespace())
@@ -312,14 +316,20 @@ impl Machine {
         let local = Local {
             service: &key,
             rows: &here,
+            further: &entries.mirrored,
             exportable: &exportable,
             export: &service.export,
         };
         let times = [
             service.import.follow(&local, member, links, turn),
-            service
-                .export
-                .follow(&key, &exportable, role, self.peers_exported, links, now),
+            service.export.follow(
+                &key,
+                &with_further_entries(&exportable, &entries.native),
+                role,
+                self.peers_exported,
+                links,
+                now,
+            ),
             awaited,
         ];
         if let Some(former) = std::mem::replace(&mut service.due, times.into_iter().flatten().min()) {

@@ -12,7 +12,7 @@ use crate::agreement::Agreement;
 use crate::export::Export;
 use crate::list::SortedList;
 use crate::message::{Action, AdminRequest, Rows, Side};
-use crate::values::{are_same, differing, with};
+use crate::values::{Field, are_same, differing, with};
 
 /// The state of a persistent instance that Nacos lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,8 +72,11 @@ impl Reconciliation<'_> {
             .min();
         let result = with(base, there, &moves.followed);
         let is_base_enough = adjusted.is_none() && !agreement.is_exported;
-        if !is_base_enough && !moves.followed.is_empty() {
-            let follow = Action::Follow(self.service.clone(), there.clone(), moves.followed);
+        let mut followed = moves.followed;
+        // An override would give each entry of the row the metadata of the first.
+        followed.retain(|field| *field != Field::Metadata || !self.list.further.contains_key(key));
+        if !is_base_enough && !followed.is_empty() {
+            let follow = Action::Follow(self.service.clone(), there.clone(), followed);
             self.actions.push(follow);
         }
         if let Some((instance, with_metadata)) = moves.passed {
