@@ -7,7 +7,7 @@
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-release=05d504fe
+release=c73b2d33
 version=0.51.0
 tool=$cache/cargo-semver-checks-$version
 # The format of rustdoc's JSON changes with the compiler.

@@ -26,6 +26,10 @@ mod library_of_9cdebdb;
 #[rustfmt::skip]
 #[path = "05d504f/library.rs"]
 mod library_of_05d504f;
+#[allow(warnings, clippy::all)]
+#[rustfmt::skip]
+#[path = "c73b2d3/library.rs"]
+mod library_of_c73b2d3;
 
 use std::path::{Path, PathBuf};
 
@@ -45,7 +49,9 @@ const WITH_LEVEL_7: &str = "4f144aa";
 const WITH_LEVEL_8: &str = "9cdebdb";
 /// The first release with sites, their saved lists, and backups of version 2.
 const WITH_LEVEL_9: &str = "05d504f";
-const RELEASES: [&str; 12] = [
+/// The first release with drains of namespaces, and the id of a site beside its saved lists.
+const WITH_LEVEL_10: &str = "c73b2d3";
+const RELEASES: [&str; 13] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -58,6 +64,7 @@ const RELEASES: [&str; 12] = [
     WITH_LEVEL_7,
     WITH_LEVEL_8,
     WITH_LEVEL_9,
+    WITH_LEVEL_10,
 ];
 
 /// This release and all later ones. The default run has only the newest.

@@ -150,6 +150,12 @@ async fn a_cluster_of_0_6_is_upgraded_and_taken_back() -> Result<()> {
     upgrade_and_take_back(program_of("0_6")?).await
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_cluster_of_0_7_is_upgraded_and_taken_back() -> Result<()> {
+    upgrade_and_take_back(program_of("0_7")?).await
+}
+
 /// The oldest release knows neither edits nor causes.
 async fn upgrade_and_take_back(former: std::path::PathBuf) -> Result<()> {
     let is_oldest = EarlierRelease::Former

@@ -1,13 +1,14 @@
 //! Today's program serves what `record/sites.py` has put in. Nobody listens at the address of the site.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use cluster_tests::command_line::rollcall_with;
 use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::wall_clock::WallClock;
 use cluster_tests::{Cluster, Http};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::released::stored_data::{expect, unpacked, upgraded};
-use crate::released::{WITH_LEVEL_8, recorded, since};
+use crate::released::{WITH_LEVEL_8, WITH_LEVEL_10, recorded, since};
 
 const SITES: &str = "/rollcall/v1/sites";
 
@@ -68,6 +69,27 @@ async fn each_release_opens_with_the_sites_that_it_had() -> Result<()> {
             data_dir_keeps_site_and_lists(release).await?;
             backup_keeps_rule(release).await?;
         }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_release_opens_with_the_drains_that_it_had() -> Result<()> {
+    // The recorded drain lasts for 365 days.
+    const REST: jiff::SignedDuration = jiff::SignedDuration::from_hours(364 * 24);
+    for release in since(WITH_LEVEL_10) {
+        let drains: Value = serde_json::from_slice(&std::fs::read(recorded(release, "sites/drains.json"))?)?;
+        let until: jiff::Timestamp = drains[0]["until"].as_str().context("no drain")?.parse()?;
+        let clock = WallClock::prepare()?;
+        clock.set_ahead((until - REST).duration_since(jiff::Timestamp::now()).as_secs())?;
+        let settings = Cluster::builder(1).clock(0, &clock);
+        let cluster = unpacked(&recorded(release, "sites/data_dir.zip"), settings).await?;
+        expect(
+            &cluster.node(0).operator(),
+            "/rollcall/v1/drains",
+            json!({"drains": drains}),
+        )
+        .await;
     }
     Ok(())
 }

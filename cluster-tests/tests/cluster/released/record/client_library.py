@@ -22,8 +22,17 @@ def client_check(sources: Path) -> str:
         lines += ["", f"mod {module.replace('::', '_')} {{"]
         lines += [f"    use rollcall_client::{{self as released, {', '.join(names)}, *}};"]
         lines += [f"    use {path};" for path in needed_imports(text, uses) if not path.startswith("crate::")]
-        lines += ["    " + line for line in uses] + ["}"]
+        lines += ["    " + line for line in [*private_aliases(sources, uses), *uses]] + ["}"]
     return "\n".join(lines) + "\n"
+
+
+def private_aliases(sources: Path, uses: list[str]) -> Iterator[str]:
+    """A public signature may name a private alias, which callers spell out."""
+    for text in map(code_of, sorted(sources.rglob("*.rs"))):
+        for alias, name in re.findall(r"^pub\(crate\) (type (\w+) = .*;)$", text, re.MULTILINE):
+            if any(re.search(rf": {name}\b", line) for line in uses):
+                yield from (f"use {path};" for path in needed_imports(text, [alias]))
+                yield alias
 
 
 def expand_macros(text: str) -> str:

@@ -1,5 +1,6 @@
 """Lets a node borrow from another site. `sites.rs` expects exactly these data."""
 
+import json
 import subprocess
 import urllib.request
 from pathlib import Path
@@ -19,6 +20,16 @@ def start_west(node: Node) -> subprocess.Popen[bytes]:
     address = ["--bind", HOST, "--port", str(WEST_PORT)]
     short_grace = ["--orphan-gone", "1s", "--orphan-unreachable", "1s", "--orphan-slow-extra", "0s"]
     return subprocess.Popen([node.program, *address, *short_grace, "--operator-token-file", "token"], cwd=home)
+
+
+def drain(node: Node, listed: Path) -> None:
+    """Leaves one drain and the tombstone of another. A drain lasts a year at most, so the test sets its clock back."""
+    node.native("POST", "namespace?namespace=drained", name="drained")
+    for namespace in ["public", "drained"]:
+        node.native("PUT", f"drain?namespace={namespace}", duration="365d")
+    node.native("DELETE", "drain?namespace=public")
+    listed.write_text(json.dumps(node.native("GET", "drains")["drains"]), encoding="utf-8")
+    node.restart()
 
 
 def fill_sites(node: Node, backup: Path) -> None:
@@ -43,6 +54,8 @@ def fill_sites(node: Node, backup: Path) -> None:
         node.native("DELETE", "site?name=removed")
         node.native("PUT", "fallback?namespace=public", sources=[{"namespace": "public", "site": "west"}])
         node.command("backup", str(backup))
+        if "\n  drain " in node.help("sites"):
+            drain(node, backup.with_name("drains.json"))
     finally:
         node.kill()
         west.kill()

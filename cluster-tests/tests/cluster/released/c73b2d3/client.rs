@@ -5,6 +5,10 @@ mod builder {
     use std::net::IpAddr;
     use std::path::Path;
     use std::time::Duration;
+    use std::io;
+    use std::net::SocketAddr;
+    use futures_util::future::BoxFuture;
+    type LookupFn = fn(&str) -> BoxFuture<'static, io::Result<Vec<SocketAddr>>>;
     use released::ClientBuilder as _;
     struct Methods0(Client);
     impl Methods0 {
@@ -28,6 +32,7 @@ mod builder {
         fn call_timeout(mut self, timeout: Duration) -> ClientBuilder { ClientBuilder::call_timeout(self.0, timeout) }
         fn max_response_bytes(mut self, n_bytes: usize) -> ClientBuilder { ClientBuilder::max_response_bytes(self.0, n_bytes) }
         fn grpc_port_offset(mut self, offset: u16) -> ClientBuilder { ClientBuilder::grpc_port_offset(self.0, offset) }
+        fn host_lookup(mut self, lookup: LookupFn) -> ClientBuilder { ClientBuilder::host_lookup(self.0, lookup) }
         fn udp_push(mut self, is_on: bool) -> ClientBuilder { ClientBuilder::udp_push(self.0, is_on) }
         fn build(self) -> Result<Client> { ClientBuilder::build(self.0) }
     }
