@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::speed::deadline;
+use cluster_tests::speed::{SOON, deadline};
 use cluster_tests::wait::{PAUSE, try_eventually};
 use cluster_tests::{Cluster, ClusterBuilder};
 use reqwest::Method;
@@ -122,6 +122,20 @@ pub(crate) async fn replay(
     Ok(out)
 }
 
+/// True for an answer that has a member which is not up, or that lacks the part of one.
+fn shows_doubt(answer: &Value) -> bool {
+    match answer {
+        Value::Array(items) => items.iter().any(shows_doubt),
+        Value::Object(fields) => {
+            let is_not_up = fields.get("state").is_some_and(|state| state != "UP");
+            is_not_up
+                || fields.get("completed").is_some_and(|it| it == false)
+                || fields.values().any(shows_doubt)
+        }
+        _ => false,
+    }
+}
+
 struct Run {
     /// Name of the file without its version.
     file: &'static str,
@@ -146,6 +160,9 @@ impl Run {
             let clock = self.clock.clone();
             clock.run_during(self.prepare(letter, change)).await?;
         }
+        if self.cluster.nodes().len() > 1 {
+            return self.with_all_members_up(case).await;
+        }
         // A query for a list just after a connection was closed is repeated. Every other query must return current data at
         // once.
         let mut comparison = self.once(case).await?;
@@ -162,6 +179,26 @@ impl Run {
             };
         }
         Ok(comparison)
+    }
+
+    /// The cluster of Nacos had all members up. On a busy machine a probe may be late, and a node suspects a member until the
+    /// next one. So each case waits for that to pass, and a read that has met such a moment is repeated.
+    async fn with_all_members_up(&mut self, case: &Case) -> Result<Comparison> {
+        let (clock, end) = (self.clock.clone(), Instant::now() + deadline(SOON));
+        loop {
+            let all_are_up = try_eventually(SOON, || async {
+                for node in self.cluster.nodes() {
+                    let members = node.http().state().await?.members;
+                    ensure!(members.iter().all(|member| member.state == "UP"), "{members:?}");
+                }
+                Ok(())
+            });
+            clock.run_during(all_are_up).await?;
+            let comparison = self.once(case).await?;
+            if case.request["method"] != "GET" || !shows_doubt(&comparison.ours) || Instant::now() > end {
+                return Ok(comparison);
+            }
+        }
     }
 
     async fn once(&mut self, case: &Case) -> Result<Comparison> {
