@@ -1,7 +1,5 @@
 //! Changes one instance or many, registers persistent ones, and deregisters.
 
-use std::collections::BTreeSet;
-
 use rollcall_api_types::naming::{
     InstanceAction, InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance,
     TouchedInstances,
@@ -89,9 +87,14 @@ impl Action {
             .service(service)
             .and_then(|service| service.details(row))
         else {
-            // Without a row, `enable` can only end a quarantine.
+            let is_set = |quarantine: &Target| {
+                let key = quarantine.record_key();
+                key.is_some_and(|key| node.registry().record(&key).is_some())
+            };
             return match self {
-                Action::Enable => rights::check_operator(sender),
+                Action::Enable if quarantines_of(service, row).iter().any(is_set) => {
+                    rights::check_operator(sender)
+                }
                 _ => Ok(()),
             };
         };
@@ -152,8 +155,7 @@ impl Action {
                     .and_then(|service| service.details(row));
                 match details.map(|details| details.shown.instance.enabled) {
                     Some(false) => set(Aspect::Enabled, &|over| over.enabled = true, turn)?,
-                    Some(true) => end_target(node, &target(Aspect::Disabled), turn)?,
-                    None => {}
+                    Some(true) | None => end_target(node, &target(Aspect::Disabled), turn)?,
                 }
                 let quarantines = quarantines_of(service, row);
                 quarantines
@@ -164,21 +166,18 @@ impl Action {
     }
 }
 
-/// The instances that an action touches, sorted.
+/// The instances that an action touches, sorted. An override or a quarantine waits for the next process at its address, so it
+/// can be changed or ended while none runs.
 fn touched_rows(selection: &Selection, node: &Node, sender: &Sender, action: &Action) -> Vec<Row> {
     let registered = selection.registered(node, sender);
-    let mut remote = match action {
-        Action::Quarantine => selection.at_sites(node, sender),
-        Action::Enable if node.fallbacks.is_used() => {
-            selection.quarantined_at_sites(node, sender, &registered)
-        }
-        _ => BTreeSet::new(),
-    };
-    if remote.is_empty() {
-        return registered;
+    let mut rows = selection.overridden(node, sender);
+    rows.extend(registered);
+    match action {
+        Action::Quarantine => rows.extend(selection.at_sites(node, sender)),
+        Action::Enable => rows.extend(selection.quarantined(node, sender, &rows)),
+        _ => {}
     }
-    remote.extend(registered);
-    remote.into_iter().collect()
+    rows.into_iter().collect()
 }
 
 /// Changes all instances that a request selects.

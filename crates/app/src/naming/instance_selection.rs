@@ -100,12 +100,25 @@ impl Selection {
         found
     }
 
-    /// The quarantines of services with a remote source. They must be able to end while the site does not list the instance.
-    pub(super) fn quarantined_at_sites(
+    /// The rows that have an override, also those that are gone.
+    pub(super) fn overridden(&self, node: &Node, sender: &Sender) -> BTreeSet<Row> {
+        let keys = node.registry().overridden_services().into_iter();
+        let services = keys
+            .filter(|key| self.services.has(key))
+            .filter_map(|key| node.registry().service(&key));
+        let rows = services.flat_map(|service| {
+            let overrides = service.overrides().into_iter();
+            overrides.map(move |over| (service.key.clone(), over.row))
+        });
+        rows.filter(|row| self.has_row(sender, row)).collect()
+    }
+
+    /// The rows in quarantine, also those that are gone or belong to another site.
+    pub(super) fn quarantined(
         &self,
         node: &Node,
         sender: &Sender,
-        registered: &[Row],
+        registered: &BTreeSet<Row>,
     ) -> BTreeSet<Row> {
         let addresses = BTreeSet::from_iter(
             registered
@@ -127,9 +140,7 @@ impl Selection {
             };
             (service, row)
         });
-        rows.filter(|row| self.has_row(sender, row))
-            .filter(|(service, _)| !remote_sources::of(node, service).is_empty())
-            .collect()
+        rows.filter(|row| self.has_row(sender, row)).collect()
     }
 
     /// The rows that exist and that the sender may see, sorted.

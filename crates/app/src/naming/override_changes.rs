@@ -111,7 +111,8 @@ pub(super) fn quarantine(
         .set(&RecordKey::Quarantine(service.clone(), rows), Some(record), turn)
 }
 
-/// The override that a row gets from `edit`, and whether it is the first one. `None` when the row is gone.
+/// The override that a row gets from `edit`, and whether it is the first one. `None` when there is neither a row
+/// nor an override.
 pub(super) fn edited(
     node: &Node,
     service: &ServiceKey,
@@ -123,12 +124,12 @@ pub(super) fn edited(
         .override_of(row)
         .map(|over| Arc::unwrap_or_clone(over.value));
     let is_first = former.is_none();
-    let mut over = former.unwrap_or(neutral(Some(&service.details(row)?.shown.instance)));
+    let mut over = former.or_else(|| Some(neutral(Some(&service.details(row)?.shown.instance))))?;
     edit(&mut over);
     Some((over, is_first))
 }
 
-/// Sets one part of the override of a row with `edit`. Does nothing when the row is gone.
+/// Sets one part of the override of a row with `edit`. Does nothing when there is neither a row nor an override.
 pub(super) fn set_aspect(
     node: &Node,
     service: &ServiceKey,

@@ -147,6 +147,16 @@ impl RowAddress<'_> {
             cluster: self.cluster.unwrap_or(DEFAULT_CLUSTER).into(),
         }
     }
+
+    /// The row that this address means among `rows`, which all have its IP address and port.
+    pub(crate) fn meant_among(&self, mut rows: Vec<RowKey>) -> Option<RowKey> {
+        let cluster = self.cluster.unwrap_or(DEFAULT_CLUSTER);
+        match rows.iter().position(|key| key.cluster == cluster) {
+            Some(at) => Some(rows.swap_remove(at)),
+            None if self.cluster.is_none() && rows.len() == 1 => rows.pop(),
+            None => None,
+        }
+    }
 }
 
 impl RowKey {

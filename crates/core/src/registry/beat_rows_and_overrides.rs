@@ -104,9 +104,10 @@ impl Registry {
     }
 
     /// Changes the override of a row of any publisher. The row that readers see afterwards must obey `rules`.
+    /// An override that has outlived its row can be changed too: the next process at that address inherits it.
     ///
     /// # Errors
-    /// [`Unwritten`], also when the row does not exist.
+    /// [`Unwritten`], also when the address has neither a row nor an override.
     pub fn edit_override(
         &self,
         service: &ServiceKey,
@@ -116,22 +117,29 @@ impl Registry {
         taken: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<(), Unwritten> {
-        if !self.is_listed(service) {
-            return Err(Unwritten::NoService);
-        }
-        let key = self.target(service, address).ok_or(Unwritten::NoRow)?;
+        let key = self.target_or_override(service, address);
+        let key = key.ok_or_else(|| match self.is_listed(service) {
+            true => Unwritten::NoRow,
+            false => Unwritten::NoService,
+        })?;
         let hash = key.stable_hash(service);
         self.edit_existing(service, turn, |edit| {
-            let shown = edit.rows.overlaid(hash, &key).ok_or(Unwritten::NoRow)?;
             let former = edit.rows.overrides.get(&key).map(|over| &*over.value);
+            let published = edit.rows.find(hash).and_then(|row| row.shown());
+            let bare = || Instance {
+                cluster: key.cluster.clone(),
+                ..Instance::at(&key.ip, key.port)
+            };
+            let published = published
+                .map(|it| it.instance.clone())
+                .or_else(|| former.map(|_| bare().into()));
+            let published = published.ok_or(Unwritten::NoRow)?;
+            let shown = overlaid(&published, former);
             let Some(value) = change.applied(former, &shown) else {
                 return Ok(());
             };
-            let published = edit.rows.find(hash).and_then(|row| row.shown());
-            if let Some(published) = published {
-                let after = overlaid(&published.instance, Some(&value));
-                rules.check_change(&shown, &after).map_err(Unwritten::Refused)?;
-            }
+            let after = overlaid(&published, Some(&value));
+            rules.check_change(&shown, &after).map_err(Unwritten::Refused)?;
             let value = VersionedValue::Override(Arc::new(value));
             self.write_versioned(edit, &key, value, taken)
         })
@@ -163,6 +171,17 @@ impl Registry {
             [only] => Some(only.row_key()),
             _ => None,
         }
+    }
+
+    /// Does the same as [`Registry::target`], or else finds the override that has outlived its row, by the same rule.
+    pub fn target_or_override(&self, service: &ServiceKey, address: RowAddress<'_>) -> Option<RowKey> {
+        self.target(service, address).or_else(|| {
+            let found = self.service(service)?;
+            let rows = found.rows.lock();
+            let is_there = |key: &&RowKey| key.ip == address.ip && key.port == address.port;
+            let key = address.meant_among(rows.overrides.keys().filter(is_there).cloned().collect());
+            key.filter(|key| rows.find(key.stable_hash(service)).is_none())
+        })
     }
 
     /// Applies a versioned row from another member. Returns false when this member already has the same or a newer
@@ -360,7 +379,11 @@ impl Registry {
             VersionedValue::Override(value) => {
                 edit.touch(hash, key);
                 self.overridden.lock().insert(edit.service.key.clone());
-                let has_met_instance = !edit.is_loading && edit.rows.find(hash).is_some();
+                let former = edit.rows.overrides.get(key);
+                let has_met_instance = match edit.rows.find(hash) {
+                    Some(_) => !edit.is_loading,
+                    None => former.is_some_and(|former| former.has_met_instance),
+                };
                 edit.rows.overrides.insert(
                     key.clone(),
                     OverrideRow {

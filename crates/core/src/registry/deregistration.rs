@@ -97,6 +97,7 @@ impl Registry {
     }
 
     /// Writes the tombstone of a row that has no instance with beats here. Another member may have one, or a disk snapshot.
+    /// Ends an override that has outlived the row.
     /// `taken` is as in [`Registry::register_beat_row`].
     ///
     /// # Errors
@@ -110,7 +111,11 @@ impl Registry {
     ) -> Result<(), Unwritten> {
         self.edit(service, turn, |edit| {
             edit.because(Cause::Deregistered);
-            self.write_versioned(edit, row, VersionedValue::NoBeat { expired: false }, taken)
+            self.write_versioned(edit, row, VersionedValue::NoBeat { expired: false }, taken)?;
+            if edit.rows.find(row.stable_hash(service)).is_none() {
+                self.end_override(edit, row, taken);
+            }
+            Ok(())
         })
     }
 

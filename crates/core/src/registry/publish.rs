@@ -113,11 +113,13 @@ impl Registry {
             }
             if !going.is_empty() {
                 explain_withdrawal(edit, successor);
-                shared.extend(
-                    going
-                        .into_iter()
-                        .filter_map(|hash| self.deregister_own(edit, client, hash)),
-                );
+                for hash in going {
+                    // A single registration at another address says nothing about the process at the former one.
+                    shared.extend(match is_batch {
+                        true => self.deregister_with_override(edit, client, hash),
+                        false => self.deregister_own(edit, client, hash),
+                    });
+                }
             }
             edit.service.key.clone()
         });
@@ -162,7 +164,9 @@ impl Registry {
             cluster: None,
             ..RowAddress::from(row)
         };
-        let found = has_no_cluster.then(|| self.target(service, anywhere)).flatten();
+        let found = has_no_cluster
+            .then(|| self.target_or_override(service, anywhere))
+            .flatten();
         let named = found.as_ref().unwrap_or(row);
         let hash = named.stable_hash(service);
         let is_own = published.rows(service).contains(&hash);
@@ -191,15 +195,7 @@ impl Registry {
             edit.because(Cause::Deregistered);
 
             for hash in going {
-                let overridden = edit
-                    .rows
-                    .publication_of(client, hash)
-                    .filter(|_| !edit.rows.overrides.is_empty());
-                let key = overridden.map(|own| own.instance.row_key());
-                shared.extend(self.deregister_own(edit, client, hash));
-                if let Some(key) = key {
-                    self.end_override(edit, &key, None);
-                }
+                shared.extend(self.deregister_with_override(edit, client, hash));
             }
         });
         published.set_rows(service, staying);
@@ -362,6 +358,19 @@ impl Registry {
             edit.service.bucket,
             delta,
         );
+    }
+
+    /// Does the same as [`Registry::deregister_own`], and ends the override of the row.
+    fn deregister_with_override(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64) -> Option<RowKey> {
+        let own = edit.rows.publication_of(client, hash);
+        let key = own
+            .filter(|_| !edit.rows.overrides.is_empty())
+            .map(|own| own.instance.row_key());
+        let shared = self.deregister_own(edit, client, hash);
+        if let Some(key) = key {
+            self.end_override(edit, &key, None);
+        }
+        shared
     }
 
     /// Withdraws a row at the request of its client, and writes its tombstone. If the row has other publishers, returns its key

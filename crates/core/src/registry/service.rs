@@ -11,7 +11,7 @@ use crate::clock::{Millis, Stamp};
 use crate::events::{InstanceView, Since};
 use crate::model::entries::listed_beside;
 use crate::model::instance::{Instance, RowAddress, RowKey};
-use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
+use crate::model::service_key::ServiceKey;
 use crate::registry::address_filter::AddressFilter;
 use crate::registry::client_id::ClientId;
 use crate::registry::further_entries::FurtherEntries;
@@ -431,17 +431,12 @@ impl Rows {
         if self.hidden.is_empty() {
             return None;
         }
-        let cluster = address.cluster.unwrap_or(DEFAULT_CLUSTER);
-        let mut same: Vec<RowKey> = self
+        let same: Vec<RowKey> = self
             .iter()
             .filter_map(|row| Some(row.shown()?.instance.row_key()))
             .filter(|key| key.ip == address.ip && key.port == address.port)
             .collect();
-        match same.iter().position(|key| key.cluster == cluster) {
-            Some(at) => Some(same.swap_remove(at)),
-            None if address.cluster.is_none() && same.len() == 1 => same.pop(),
-            None => None,
-        }
+        address.meant_among(same)
     }
 
     /// The instance that readers see, or would see without a quarantine.

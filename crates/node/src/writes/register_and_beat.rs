@@ -169,7 +169,7 @@ impl Writes {
             return Ok(());
         }
         let row = registry
-            .target(service, address)
+            .target_or_override(service, address)
             .unwrap_or_else(|| address.row_key());
         match self.deregistrations.may_exist(service, &row) {
             true => registry.deregister_unknown_row(service, &row, received_at, turn),
