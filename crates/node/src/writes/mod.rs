@@ -11,6 +11,7 @@ mod wire;
 use std::sync::Arc;
 
 use rollcall_core::events::Cause;
+use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::Refusal;
 use rollcall_core::{Count, Metrics, Millis, Now};
 use rollcall_distro::{Fault, Progress};
@@ -69,7 +70,11 @@ impl Writes {
 
     /// Takes a write of an HTTP client. The answer follows as [`Action::Answer`] with the same `correlation_id`, at once or
     /// later.
-    pub fn take(&self, correlation_id: CorrelationId, write: HttpWrite, turn: &mut Turn<'_>) {
+    pub fn take(&self, correlation_id: CorrelationId, mut write: HttpWrite, turn: &mut Turn<'_>) {
+        if let HttpWrite::Deregister { target, .. } = &mut write {
+            // Java fills in `DEFAULT` when its application names no cluster.
+            target.cluster.take_if(|cluster| cluster == DEFAULT_CLUSTER);
+        }
         if let HttpWrite::Beat { service, target, .. } = &write
             && self.context.engine.is_ready_at(turn.now)
             && let Some(interval) = self.beat_here(service, target, turn)
