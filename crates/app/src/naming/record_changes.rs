@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rollcall_core::registry::{
     ClusterSettings, Guarded, HiddenRows, Kind, Record, RecordKey, ServiceSettings,
 };
-use rollcall_core::{Millis, RowKey, ServiceKey};
+use rollcall_core::{Metadata, Millis, RowKey, ServiceKey};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::has_checks;
 use smol_str::SmolStr;
@@ -114,6 +114,27 @@ pub fn set_cluster(
         Record::Cluster(Arc::new(settings)),
     );
     Ok(exec.with_node(|node, turn| node.records.set(&key, Some(record), turn))?)
+}
+
+/// Does the same for the API of Nacos. There, this call also gives a service without settings the default ones, and so the
+/// protection threshold 0: consumers go on working if a wrong check fails for all instances.
+pub fn set_cluster_and_defaults(
+    exec: &Executor,
+    (service, cluster): (ServiceKey, SmolStr),
+    settings: ClusterSettings,
+) -> Result<(), RecordError> {
+    set_cluster(exec, (service.clone(), cluster), settings)?;
+    let registry = exec.node().registry();
+    if registry.service_settings(&service).is_some() {
+        return Ok(());
+    }
+    let defaults = ServiceSettings {
+        protect_threshold: 0.0,
+        metadata: Metadata::default(),
+        selector: SmolStr::default(),
+        is_ephemeral: registry.kind_of(&service) != Some(Kind::Persistent),
+    };
+    Ok(exec.with_node(|node, turn| node.records.update_service(&service, defaults, turn))?)
 }
 
 /// Sets the health of a persistent instance whose cluster has no health check. Does nothing for an unknown address.

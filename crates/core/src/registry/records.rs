@@ -114,7 +114,7 @@ impl Registry {
             RecordKey::Health(service, row) => self.renew_health(service, row, turn),
             key => {
                 if let Some(service) = key.service() {
-                    self.renew_settings(service, turn);
+                    self.renew_settings(service, matches!(key, RecordKey::Service(_)), turn);
                 }
             }
         });
@@ -128,8 +128,8 @@ impl Registry {
         true
     }
 
-    /// Gives a service the current content of its records.
-    fn renew_settings(&self, service: &ServiceKey, turn: &mut Turn<'_>) {
+    /// Gives a service the current content of its records. An empty service leaves the catalogue when its own record is removed.
+    fn renew_settings(&self, service: &ServiceKey, is_own_record: bool, turn: &mut Turn<'_>) {
         let settings = || match self.record(&RecordKey::Service(service.clone())) {
             Some(Record::Service(settings)) => Some(settings),
             _ => None,
@@ -137,7 +137,8 @@ impl Registry {
         let renew = |edit: &mut Edit<'_>| {
             // Read under the lock of the service, so that an older record never replaces a newer one.
             edit.renew_settings(settings(), self.hidden_rows(service));
-            if edit.rows.len() == 0 && edit.rows.settings.is_none() && edit.rows.listed.take().is_some() {
+            let is_removed = is_own_record && edit.rows.settings.is_none();
+            if is_removed && edit.rows.len() == 0 && edit.rows.listed.take().is_some() {
                 self.unlist(service);
             }
         };

@@ -94,7 +94,7 @@ fn update_cluster(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         health_checker: health_checker(app, params.required("healthChecker")?)?,
         metadata: params.metadata()?,
     };
-    record_changes::set_cluster(app.exec(), (service, cluster), settings)?;
+    record_changes::set_cluster_and_defaults(app.exec(), (service, cluster), settings)?;
     Ok(Reply::done(params.api()))
 }
 
