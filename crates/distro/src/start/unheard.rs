@@ -31,6 +31,10 @@ use crate::turn::{Effect, Report, Turn};
 /// deregistered orphans out.
 const TOMBSTONES_TIMEOUT: Millis = Millis(1_500);
 
+/// Longest wait for the logs that a loaded member has followed. The links of a partition heal within seconds of each other, and
+/// a member that stays away must not keep dead instances listed for the whole grace.
+const LOGS_TIMEOUT: Millis = Millis::secs(10);
+
 /// What a cold start has left open.
 pub(crate) struct Unheard {
     config: Arc<DistroConfig>,
@@ -53,6 +57,8 @@ struct Awaited {
     compared: Vec<MemberId>,
     /// How far these had followed the logs of all members. What they lack may have moved to another member until there.
     must_follow: Vec<Followed>,
+    /// Since when the comparison waits for these logs.
+    awaits_logs_since: Option<Millis>,
     /// When this member began to serve.
     since: Millis,
     /// By then all clients that live have registered again, so that the disk snapshots of others add only dead instances.
@@ -125,6 +131,7 @@ impl Unheard {
             starting: others.iter().filter_map(starting_process).collect(),
             compared: Vec::new(),
             must_follow: Vec::new(),
+            awaits_logs_since: None,
             snapshot_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
@@ -249,11 +256,12 @@ impl Unheard {
     /// The members with which the disk snapshot can be compared. `None` while a log that they have followed may still arrive.
     fn take_compared(&self, now: Millis) -> Option<Vec<MemberId>> {
         let (must_follow, until) = {
-            let awaited = self.awaited.lock();
+            let mut awaited = self.awaited.lock();
             if awaited.compared.is_empty() {
                 return Some(Vec::new());
             }
-            (awaited.must_follow.clone(), awaited.until)
+            let until = *awaited.awaits_logs_since.get_or_insert(now) + LOGS_TIMEOUT;
+            (awaited.must_follow.clone(), until.min(awaited.until))
         };
         if now < until && must_follow.iter().any(|needed| self.awaits_log(needed)) {
             return None;
@@ -262,6 +270,7 @@ impl Unheard {
         // Another load may have ended meanwhile.
         (awaited.must_follow == must_follow).then(|| {
             awaited.must_follow.clear();
+            awaited.awaits_logs_since = None;
             std::mem::take(&mut awaited.compared)
         })
     }

@@ -249,6 +249,24 @@ fn an_instance_of_a_disk_snapshot_stays_until_the_log_of_its_new_node_has_arrive
 }
 
 #[test]
+fn a_member_that_stays_lost_keeps_no_dead_instance_of_a_disk_snapshot_listed() {
+    let mut script = Script::of(3);
+    script.register(0, 1, 0);
+    script.register(1, 1, 0);
+    script.run(25);
+    script.cut_off(&[0]);
+    script.kill(0);
+    script.start(0);
+    script.run(25);
+    script.kill_client(0, 0);
+    script.run(2);
+    assert_eq!(script.list(0, 0), [0, 1]);
+    script.cut_off(&[2]);
+    script.run(15);
+    assert_eq!(script.list(0, 0), [1]);
+}
+
+#[test]
 fn a_deregistration_outlives_the_node_that_took_it_in_a_cut() {
     let mut script = five();
     script.cut_off(&[3, 4]);
