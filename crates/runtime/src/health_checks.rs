@@ -7,6 +7,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use http::header::{HOST, HeaderMap, HeaderName, HeaderValue};
 use reqwest::redirect::Policy;
 use rollcall_core::limits;
@@ -24,6 +26,11 @@ use crate::node_driver::NodeDriver;
 
 /// Longest time of a probe, and of the lookup before it.
 const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Largest number of addresses of a host name that one probe tries.
+const MAX_ADDRESSES: usize = 32;
+/// Longest wait for an address before the next one is tried beside it.
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
 
 /// Makes probes.
 #[derive(Clone, Debug)]
@@ -95,6 +102,10 @@ impl Prober {
     }
 
     async fn probe(&self, probe: &Probe) -> Verdict {
+        self.probe_with(Resolver::for_instances(), probe).await
+    }
+
+    async fn probe_with(&self, resolver: &Resolver, probe: &Probe) -> Verdict {
         let settings = probe.settings.as_deref();
         let checker = Checker::of(settings);
         let Some(way) = checker.way() else {
@@ -102,18 +113,26 @@ impl Prober {
         };
         let other_port = settings.filter(|s| !s.uses_instance_port).map(|s| s.check_port);
         let port = other_port.unwrap_or(probe.row.port);
-        let address = match look_up(Resolver::for_instances(), &probe.row.ip).await {
-            Ok(ip) if self.destinations.allow(ip) => SocketAddr::new(ip, port),
-            Ok(_) => return Verdict::Unchecked,
+        let mut ips = match look_up(resolver, &probe.row.ip).await {
+            Ok(ips) => ips,
             Err(verdict) => return verdict,
         };
-        let probing = async {
-            match way {
-                Way::Http => self.ask(address, &checker, &probe.row.ip).await,
-                Way::Tcp => connect(address).await,
-            }
+        ips.retain(|ip| self.destinations.allow(*ip));
+        if ips.is_empty() {
+            return Verdict::Unchecked;
+        }
+        let check = async |ip| match way {
+            Way::Http => self.ask(SocketAddr::new(ip, port), &checker, &probe.row.ip).await,
+            Way::Tcp => connect(SocketAddr::new(ip, port)).await,
         };
-        timeout(TIMEOUT, probing).await.unwrap_or(Verdict::Unhealthy)
+        let checks = ips
+            .into_iter()
+            .take(MAX_ADDRESSES)
+            .map(|ip| check(ip).boxed())
+            .collect();
+        timeout(TIMEOUT, best_of(checks))
+            .await
+            .unwrap_or(Verdict::Unhealthy)
     }
 
     async fn ask(&self, address: SocketAddr, checker: &Checker, host: &str) -> Verdict {
@@ -224,15 +243,32 @@ fn as_ip(host: &str) -> Option<IpAddr> {
     without_brackets(host).parse().ok()
 }
 
-/// Finds the address of a host. Without an address, returns the result of the probe. A late answer serves the next probe.
-async fn look_up(resolver: &Resolver, host: &str) -> Result<IpAddr, Verdict> {
+/// Runs the checks of the addresses of one host until one passes. The next begins when one fails or takes long, as clients
+/// connect (RFC 8305), and all have begun after half the time of a probe.
+async fn best_of(checks: Vec<BoxFuture<'_, Verdict>>) -> Verdict {
+    let delay = NEXT_ADDRESS_DELAY.min(TIMEOUT / 2 / checks.len().max(1) as u32);
+    let (mut waiting, mut running) = (checks.into_iter(), FuturesUnordered::new());
+    let mut verdict = Verdict::Refused;
+    loop {
+        running.extend(waiting.next());
+        match timeout(delay, running.next()).await {
+            Ok(Some(Verdict::Healthy)) => return Verdict::Healthy,
+            Ok(Some(Verdict::Refused)) | Err(_) => {}
+            Ok(Some(other)) => verdict = other,
+            Ok(None) => return verdict,
+        }
+    }
+}
+
+/// Finds the addresses of a host. Without one, returns the result of the probe. A late answer serves the next probe.
+async fn look_up(resolver: &Resolver, host: &str) -> Result<Vec<IpAddr>, Verdict> {
     if let Some(ip) = as_ip(host) {
-        return Ok(ip);
+        return Ok(vec![ip]);
     }
     limits::check_address(host).map_err(|_| Verdict::Unhealthy)?;
     match timeout(TIMEOUT, resolver.look_up(host, 0)).await {
-        Ok(Ok(found)) => found.first().map(SocketAddr::ip).ok_or(Verdict::Unhealthy),
-        Ok(Err(error)) if !error.is_late() => Err(Verdict::Unhealthy),
+        Ok(Ok(found)) => Ok(found.iter().map(SocketAddr::ip).collect()),
+        Ok(Err(error)) if error.is_final() => Err(Verdict::Unhealthy),
         _ => Err(Verdict::Skipped),
     }
 }
@@ -348,7 +384,7 @@ mod tests {
         }));
         assert_eq!(look_up(&silent, "db.test").await, Err(Verdict::Skipped));
         for host in ["127.0.0.1", "::1", "[::1]"] {
-            assert!(look_up(&silent, host).await.unwrap().is_loopback(), "{host}");
+            assert!(look_up(&silent, host).await.unwrap()[0].is_loopback(), "{host}");
         }
         end.wait();
     }
@@ -360,8 +396,47 @@ mod tests {
             Resolver::over(Box::new(|_| Err(ErrorKind::NotFound.into()))),
         );
         tokio::join!(system.prepare("localhost"), empty.prepare("db.test"));
-        assert!(look_up(system, "localhost").await.unwrap().is_loopback());
+        assert!(look_up(system, "localhost").await.unwrap()[0].is_loopback());
         assert_eq!(look_up(&empty, "db.test").await, Err(Verdict::Unhealthy));
+        let failing = Resolver::over(Box::new(|_| Err(ErrorKind::TimedOut.into())));
+        failing.prepare("db.test").await;
+        assert_eq!(
+            look_up(&failing, "db.test").await,
+            Err(Verdict::Skipped),
+            "SERVFAIL"
+        );
+    }
+
+    #[tokio::test]
+    async fn a_name_is_healthy_while_any_address_that_may_be_probed_listens() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut named = probe(listener.local_addr().unwrap().port(), None);
+        named.row.ip = "db.test".into();
+        let addresses = ["[::1]:0", "127.0.0.2:0", "127.0.0.1:0"].map(|it| it.parse().unwrap());
+        let resolver = Resolver::over(Box::new(move |_| Ok(addresses.to_vec())));
+        resolver.prepare("db.test").await;
+        let only = |network: &str| {
+            let networks = Some(vec![
+                rollcall_platform::ip_network::Network::read(network).unwrap(),
+            ]);
+            Prober::with(Destinations::new(networks, [127, 0, 0, 1].into()))
+        };
+        assert_eq!(everywhere().probe_with(&resolver, &named).await, Verdict::Healthy);
+        assert_eq!(
+            only("127.0.0.2/32").probe_with(&resolver, &named).await,
+            Verdict::Refused
+        );
+        assert_eq!(
+            only("127.0.0.3/32").probe_with(&resolver, &named).await,
+            Verdict::Unchecked
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn silent_addresses_leave_time_for_the_last_one() {
+        let silent = (1..MAX_ADDRESSES).map(|_| std::future::pending().boxed());
+        let checks = silent.chain([async { Verdict::Healthy }.boxed()]).collect();
+        assert_eq!(timeout(TIMEOUT, best_of(checks)).await, Ok(Verdict::Healthy));
     }
 
     #[tokio::test]

@@ -2,6 +2,8 @@
 
 mod fallbacks;
 #[cfg(feature = "all")]
+mod instance_names;
+#[cfg(feature = "all")]
 pub(crate) mod member_names;
 #[cfg(feature = "all")]
 mod port;

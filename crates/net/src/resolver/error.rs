@@ -17,6 +17,9 @@ pub(super) enum Cause {
     /// The system's reason.
     #[error("{0}")]
     Failed(String),
+    /// The system's reason why no name server could say whether the name exists, as after SERVFAIL.
+    #[error("{0}")]
+    Outage(String),
     #[error("no name server has answered in time")]
     Late,
     #[error("too many lookups wait for a name server")]
@@ -27,6 +30,11 @@ impl LookupError {
     /// True when no answer has come, so the name may well exist.
     pub fn is_late(&self) -> bool {
         matches!(self.cause, Cause::Late | Cause::Busy)
+    }
+
+    /// True when the name is known to have no address. A failure of the name servers says nothing about it.
+    pub fn is_final(&self) -> bool {
+        matches!(self.cause, Cause::Failed(_))
     }
 
     /// The reason without the host, for an error that names the lookup itself.

@@ -5,6 +5,7 @@
 //! answer always wins, so a changed record counts at once. Callers check the addresses that they get.
 
 mod error;
+mod system_lookup;
 #[cfg(test)]
 mod tests;
 
@@ -18,7 +19,6 @@ use futures_util::TryFutureExt;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use quick_cache::unsync::Cache;
-use rollcall_os::host_names;
 use rollcall_platform::clock::Clock;
 use rollcall_platform::metrics::{Sources, counters};
 use rollcall_settings::address::without_brackets;
@@ -114,17 +114,19 @@ pub struct Resolver(Arc<Shared>);
 impl Resolver {
     /// The resolver for names that operators have set.
     pub fn system() -> &'static Resolver {
-        static RESOLVER: LazyLock<Resolver> = LazyLock::new(|| Resolver::over(Box::new(host_names::look_up)));
+        static RESOLVER: LazyLock<Resolver> =
+            LazyLock::new(|| Resolver::over(Box::new(system_lookup::look_up)));
         &RESOLVER
     }
 
     /// The same with limits of its own, so that names which clients register cannot crowd out those of members.
     pub fn for_instances() -> &'static Resolver {
-        static RESOLVER: LazyLock<Resolver> = LazyLock::new(|| Resolver::over(Box::new(host_names::look_up)));
+        static RESOLVER: LazyLock<Resolver> =
+            LazyLock::new(|| Resolver::over(Box::new(system_lookup::look_up)));
         &RESOLVER
     }
 
-    /// A resolver that calls `lookup` in place of [`host_names::look_up`].
+    /// A resolver that calls `lookup` in place of the system's.
     pub fn over(lookup: Box<BlockingLookup>) -> Self {
         Resolver::with_limits(lookup, LIMITS)
     }
@@ -269,6 +271,7 @@ impl Shared {
             (Err(_), Some(Ok(addresses))) if keeps_addresses => Ok(addresses.clone()),
             // A machine without name servers fails at once, for every name that is not in its hosts file.
             (Err(_), _) if is_outage && took >= self.limits.prompt => Err(Cause::Late),
+            (Err(error), _) if is_outage => Err(Cause::Outage(error.to_string())),
             (Err(error), _) => Err(Cause::Failed(error.to_string())),
         };
         LastAnswer {
