@@ -198,4 +198,5 @@ def main(program, *sections):
         print(f"examples: 1 passed, 0 failed; {section}", flush=True)
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

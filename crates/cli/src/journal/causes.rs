@@ -35,7 +35,7 @@ pub(super) fn cause(instance: &InstanceExplanation) -> String {
         (Quarantined, _) => format!("It was hidden from clients{by}."),
         (Disabled, Cause::Operator) => format!("It was disabled{by}, so clients do not get it."),
         (Disabled, Cause::Registered) => "Its own client has registered it as disabled.".into(),
-        (Weightless, Cause::Operator) => format!("The weight was set{by}, so clients send it nothing."),
+        (Weightless, Cause::Operator) => format!("The weight was set{by}, so most clients send it nothing. Dubbo ignores this weight, and stops calling only after `rollcall disable`."),
         (Weightless | Unhealthy, Cause::Registered) => "Its own client has registered it so.".into(),
         (Orphaned, _) => format!("Its client was connected to {node}, which is lost."),
         (_, Cause::NodeLost) => format!("Its client was connected to {node}, which was lost, and has not registered at another node in time."),

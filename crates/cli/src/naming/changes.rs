@@ -2,7 +2,8 @@
 
 use clap::{ArgAction, Args, Subcommand};
 use rollcall_api_types::naming::{
-    ChangeInstances, InstanceAction, InstanceChange, InstanceSelector, TouchedInstances,
+    ChangeInstances, InstanceAction, InstanceChange, InstanceSelector, InstancesQuery, ListInstances,
+    TouchedInstances,
 };
 use rollcall_api_types::{ErrorCode, Span};
 use rollcall_platform::printable::Printable;
@@ -17,6 +18,9 @@ use crate::output::times::exact;
 use crate::output::{Output, counted, note};
 use crate::site_remarks::warn_of_readers;
 
+/// Instances at one address among which `weight` looks for those of Dubbo.
+const N_INSPECTED: usize = 1_000;
+
 #[derive(Subcommand)]
 pub(crate) enum Change {
     /// Hides instances from clients, until they are enabled or deregister
@@ -28,7 +32,7 @@ pub(crate) enum Change {
     /// Shows disabled and quarantined instances again
     #[command(override_usage = "rollcall enable [OPTIONS] [service] <ip or ip:port>")]
     Enable(AtAddress),
-    /// Overrides the weight of instances, from 0 to 10000
+    /// Overrides the weight of instances, from 0 to 10000. Dubbo ignores it
     #[command(override_usage = "rollcall weight [OPTIONS] [service] <ip or ip:port> <weight or reset>")]
     Weight(ForAWhile),
 }
@@ -120,6 +124,11 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
     match call.connection.call::<ChangeInstances>(&selector, &change).await {
         Ok(touched) => {
             warn(call, &change, &touched).await;
+            if change.weight.is_some() && has_dubbo(call, &selector).await {
+                note(
+                    "warning: Dubbo ignores this weight, also 0, so its consumers go on calling. `rollcall disable` stops them",
+                );
+            }
             let verb = if change.dry_run { "would touch" } else { &verb };
             Ok(call.show(&touched, |touched| summary(verb, touched)).into())
         }
@@ -141,6 +150,24 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
         }
         Err(refusal) => Err(refusal.into()),
     }
+}
+
+/// True when Dubbo has registered one of the instances: by interface with the key `dubbo`, or by application with keys below it.
+async fn has_dubbo(call: &Invocation, selector: &InstanceSelector) -> bool {
+    let query = InstancesQuery {
+        services: selector.services.clone(),
+        ip: selector.ip.clone(),
+        port: selector.port,
+        cluster: selector.cluster.clone(),
+        ..InstancesQuery::default()
+    };
+    let page = call
+        .connection
+        .list::<ListInstances, _>(&query, N_INSPECTED)
+        .await;
+    let instances = page.map(|page| page.items).unwrap_or_default();
+    let mut keys = instances.iter().flat_map(|it| it.registered.metadata.keys());
+    keys.any(|key| key.split('.').next() == Some("dubbo"))
 }
 
 /// Says whose calls the change affects through fallbacks.
