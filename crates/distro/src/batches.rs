@@ -51,7 +51,31 @@ pub(crate) fn next_batch(rows: &mut VecDeque<RowOp>) -> Vec<Op> {
 
 #[cfg(test)]
 mod tests {
+    use rollcall_core::registry::ClientId;
+    use rollcall_core::{Instance, MemberId, ServiceKey, Stamp};
+
     use super::*;
+
+    #[test]
+    fn no_batch_ends_between_the_entries_of_a_row() {
+        let publish = |port, weight| RowOp::Publish {
+            client: ClientId::new(MemberId(1), 1),
+            service: ServiceKey::new("", "", "s"),
+            instance: Instance {
+                weight,
+                ..Instance::at("10.0.0.1", port)
+            }
+            .into(),
+            stamp: Stamp {
+                time: port.into(),
+                member: MemberId(1),
+            },
+        };
+        let last = MAX_ROWS as u16;
+        let mut rows: VecDeque<_> = (1..=last).map(|port| publish(port, 1.0)).collect();
+        rows.extend([publish(last, 2.0), publish(last, 3.0), publish(last + 1, 1.0)]);
+        assert_eq!((next_batch(&mut rows).len(), rows.len()), (MAX_ROWS + 2, 1));
+    }
 
     #[test]
     fn a_batch_ends_at_its_bytes_or_its_rows_and_a_large_row_is_alone() {

@@ -371,3 +371,42 @@ fn a_starting_member_that_falls_out_of_a_log_is_told_everything_anew() {
     assert_eq!(jumped, Err(LinkError::Closed));
     assert_eq!(dialed(engine).1, Resume::Fresh);
 }
+
+#[test]
+fn one_entry_from_a_member_of_0_7_neither_replaces_nor_keeps_out_the_others() {
+    let (linked, other) = (Linked::new(), MemberId::of(OTHER));
+    let service = ServiceKey::new("", "", "greeter");
+    let instance = |weight| {
+        Arc::new(Instance {
+            weight,
+            ..Instance::at("10.1.0.1", 20880)
+        })
+    };
+    let published = |stamp, weight| RowOp::Publish {
+        client: ClientId::new(other, 1),
+        service: service.clone(),
+        instance: instance(weight),
+        stamp,
+    };
+    let mirrored = |stamp, weight| RowOp::Versioned {
+        service: service.clone(),
+        row: instance(weight).row_key(),
+        stamp,
+        value: VersionedValue::Mirror(Some(instance(weight))),
+    };
+    let kinds: [&dyn Fn(Stamp, f64) -> RowOp; 2] = [&mirrored, &published];
+    for op in kinds {
+        let listed_after = |time, weights: &[f64]| {
+            let rows = weights
+                .iter()
+                .map(|weight| Op::from(&op(Stamp { time, member: other }, *weight)));
+            linked.take(Frame::Rows { rows: rows.collect() });
+            let view = linked.registry.read(&service, NOW).0;
+            Vec::from_iter(view.entries().map(|entry| entry.weight))
+        };
+        assert_eq!(listed_after(5, &[2.0]), [2.0]);
+        assert_eq!(listed_after(5, &[1.0, 2.0]), [1.0, 2.0]);
+        assert_eq!(listed_after(5, &[2.0]), [1.0, 2.0]);
+        assert_eq!(listed_after(6, &[2.0]), [2.0], "a newer version has only its own");
+    }
+}

@@ -131,13 +131,18 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_version_1_stay_the_same() {
-        let saved = decode(7, &file(), Millis(25)).unwrap();
+    fn the_bytes_of_version_1_stay_the_same_but_for_the_mark_of_a_whole_line() {
+        let mut saved = decode(7, &file(), Millis(25)).unwrap();
         assert_eq!(saved.age, Millis(20));
-        let buckets: Vec<_> = saved.buckets.into_iter().map(Arc::new).collect();
+        assert_eq!(saved.buckets[0].digest, !0xab, "it may lack entries");
+        saved.buckets[0].digest = 0xab;
+        let buckets: Vec<_> = saved.buckets.iter().cloned().map(Arc::new).collect();
         let mut bytes = Vec::new();
         encode(7, Millis(5), &buckets, &mut bytes).unwrap();
-        assert_eq!(bytes, file());
+        let line = LINE.replace('\n', " \n");
+        let checksum = xxh3_64_with_seed(line.as_bytes(), 7).to_le_bytes();
+        assert_eq!(bytes, [&file()[..24], line.as_bytes(), &checksum].concat());
+        assert_eq!(decode(7, &bytes, Millis(25)).unwrap().buckets, saved.buckets);
     }
 
     #[test]

@@ -49,6 +49,51 @@ async fn dubbo_2_applications_call_each_other_while_nodes_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh ecosystem"]
+async fn dubbo_2_calls_a_provider_of_dubbo_3_with_two_protocols_at_one_port() -> anyhow::Result<()> {
+    let cluster = Cluster::start(3).await;
+    let (new, old) = (
+        Site::beside(&cluster, "dubbo-3.2").await?,
+        Site::beside(&cluster, "dubbo-2").await?,
+    );
+    let arguments = [new.servers().into(), "greeter-1".into()];
+    let _provider = new.start(
+        "provider",
+        &dubbo_options(&new)?,
+        "ecosystem.dubbo32.TwoProtocols",
+        &arguments,
+    )?;
+    let (service, address) = (
+        Service::new("providers:ecosystem.dubbo2.Greeter:1.0.0:"),
+        "greeter-1:20880",
+    );
+    // Dubbo registers `tri` last.
+    let has_triple = |list: &cluster_tests::List| {
+        ensure!(
+            list.hosts
+                .iter()
+                .any(|host| host.metadata.get("protocol").is_some_and(|it| it == "tri"))
+        );
+        Ok(())
+    };
+    cluster.eventually_list(&service, JVM_STARTS, has_triple).await;
+    let options = [dubbo_options(&old)?, OPTIONS.map(str::to_owned).into()].concat();
+    let consumer = old.start(
+        "consumer",
+        &options,
+        "ecosystem.dubbo2.Application",
+        &arguments[..1],
+    )?;
+    let mut steps = Steps::new("two protocols", &cluster, &consumer, &["interface"]);
+    steps.reaches("interface", address, JVM_STARTS).await;
+    steps
+        .nodes_restart_one_by_one(&[(service, vec![address.into(); 2])])
+        .await?;
+    steps.end().await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn a_gateway_routes_and_stays_healthy_while_nodes_restart() {
     let cluster = Cluster::start(3).await;
     let providers = Site::beside(&cluster, "spring").await.unwrap();

@@ -165,3 +165,29 @@ async fn the_card_of_an_agent_has_its_callable_endpoints() -> Result<()> {
     assert!(why.contains("disabled"), "{why}");
     Ok(())
 }
+
+#[tokio::test]
+async fn an_agent_keeps_two_transports_at_one_port() -> Result<()> {
+    let caller = Caller::new().await?;
+    let batch = json!({"agentName": "both", "endpoints": [
+        {"version": "1", "address": "127.0.0.1", "port": 81, "transport": "JSONRPC", "path": "/rpc"},
+        {"version": "1", "address": "127.0.0.1", "port": 81, "transport": "HTTP+JSON", "path": "/rest"},
+    ]});
+    caller
+        .send("ReleaseAgentCardRequest", agent("both", "1"))
+        .await?
+        .accepted()?;
+    caller
+        .send("BatchAgentEndpointRequest", batch)
+        .await?
+        .accepted()?;
+    let answer = caller
+        .send("QueryAgentCardRequest", json!({"agentName": "both"}))
+        .await?
+        .accepted()?;
+    let card = &answer.body["agentCardDetailInfo"];
+    let urls = ["http://127.0.0.1:81/rest", "http://127.0.0.1:81/rpc"];
+    assert_eq!(each(&card["additionalInterfaces"], "url"), urls);
+    assert_eq!(card["url"], urls[1]);
+    Ok(())
+}

@@ -258,3 +258,19 @@ async fn dns_and_service_names_have_remote_services_only_through_a_rule() -> Res
     assert_eq!(http.services("prod", "DEFAULT_GROUP", 1, 10).await?.1, ["cart"]);
     east.lists_now("orders", &[]).await
 }
+
+#[tokio::test]
+async fn each_entry_of_a_batch_crosses_and_is_saved() -> Result<()> {
+    use crate::naming::entries::{entry, has_protocols};
+
+    let pair = Pair::start().await?;
+    let (greeter, provider) = (service("greeter"), pair.west.node().client().await?);
+    for protocols in [["dubbo", "tri"], ["rest", "tri"]] {
+        provider.batch(&greeter, &protocols.map(entry)).await?;
+        let has_both = |list: &cluster_tests::List| has_protocols(list, &protocols);
+        pair.east.cluster.eventually_list(&greeter, SOON, has_both).await;
+    }
+    pair.stop_east_and_cut().await;
+    pair.east.resume().await;
+    has_protocols(&pair.east.node().http().list(&greeter).await?, &["rest", "tri"])
+}

@@ -1,4 +1,4 @@
-//! The upgrades from 0.5.0 and 0.6.0, and the way back.
+//! The upgrades from 0.5.0, 0.6.0 and 0.7.0, and the way back.
 
 use std::path::{Path, PathBuf};
 
@@ -173,4 +173,31 @@ async fn a_drain_waits_for_members_of_0_6_and_names_its_readers() -> Result<()> 
     replace(&west, &[0], &old).await;
     assert_eq!(west.reaches("stale").await["instances"], 1);
     west.lists_now("orders", &[AT_WEST, ALSO_AT_WEST]).await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_reader_of_0_7_gets_one_entry_of_a_batch_and_the_others_with_its_upgrade() -> Result<()> {
+    use crate::naming::entries::{entry, has_protocols};
+
+    let old = program_of("0_7")?.canonicalize()?;
+    let (east, west) = (site_of(&old, 1).await?, Site::start(quick(1)).await?);
+    east.add_namespace("prod").await?;
+    let (greeter, provider) = (service("greeter"), west.node().client().await?);
+    provider.batch(&greeter, &["dubbo", "tri"].map(entry)).await?;
+    west.sends().await;
+    east.borrow_from("west", reading(&west.url())).await?;
+    let lists = async |wanted: &[&str]| {
+        east.cluster
+            .eventually_list(&greeter, PATIENCE, |list| has_protocols(list, wanted))
+            .await
+    };
+    lists(&["tri"]).await;
+    replace(&east, &[0], binary::rollcall()).await;
+    lists(&["dubbo", "tri"]).await;
+    // 0.7.0 reads the lists that this release has saved.
+    west.cluster.node(0).kill();
+    replace(&east, &[0], &old).await;
+    lists(&["tri"]).await;
+    Ok(())
 }

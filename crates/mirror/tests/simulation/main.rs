@@ -4,6 +4,7 @@
 
 mod accidents;
 mod cases;
+mod entries;
 mod nacos;
 mod operators;
 mod random_runs;
