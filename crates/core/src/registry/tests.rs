@@ -159,9 +159,15 @@ impl Fixture {
 
     /// Applies the writes of another member.
     fn follow(&self, origin: &Fixture) {
-        for op in origin.journal.ops.lock().drain(..) {
-            self.apply(op);
+        for run in OpWithEntries::joined(origin.journal.ops.lock().drain(..)) {
+            self.registry
+                .apply_with_entries(run, Source::Log, &mut self.turn());
         }
+    }
+
+    fn entries(&self) -> Vec<Arc<Instance>> {
+        let view = self.registry.service(&service()).map(|s| s.view());
+        view.iter().flat_map(|view| view.entries()).cloned().collect()
     }
 
     fn apply(&self, op: RowOp) {
@@ -1251,6 +1257,7 @@ proptest! {
             carry_out(&origin, write, &mut next, &mut clients);
             follower.follow(&origin);
             prop_assert_eq!(origin.rows(), follower.rows());
+            prop_assert_eq!(origin.entries(), follower.entries());
         }
         origin.assert_digests_are_true();
         follower.assert_digests_are_true();
@@ -1270,6 +1277,7 @@ proptest! {
         let mut turn = follower.turn();
         follower.registry.apply_snapshot(rows.into_iter(), &mut turn);
         prop_assert!(turn.changes.len() <= 1 + 2 * n_others);
+        prop_assert_eq!(origin.entries(), follower.entries());
         prop_assert_eq!(origin.rows(), follower.rows());
         prop_assert_eq!(origin.registry.digests().all(A), follower.registry.digests().all(A));
         for client in clients.into_values() {

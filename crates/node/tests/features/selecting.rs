@@ -131,7 +131,14 @@ impl Model {
             },
             // A deregistration ends what an operator set; one of nothing is no failure.
             Step::Deregister(row) => {
-                self.0.remove(&row.key);
+                let (ip, port, cluster) = row.key;
+                let at_address: Vec<_> = self.0.keys().filter(|key| (key.0, key.1) == (ip, port)).collect();
+                // Clients send `DEFAULT` for no cluster.
+                let key = match at_address[..] {
+                    [only] if CLUSTERS[cluster] == "DEFAULT" => *only,
+                    _ => row.key,
+                };
+                self.0.remove(&key);
                 true
             }
         }
