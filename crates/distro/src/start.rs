@@ -224,7 +224,8 @@ impl Start {
     /// Ends the load over a link. `followed`: how far its source had followed the logs of all members.
     pub(crate) fn end_load(&self, over: &Inbound, followed: Vec<Followed>, turn: &mut Turn<'_>) {
         if let Some(link) = over.link().filter(|_| self.lifecycle.is_complete()) {
-            self.unheard.note_loaded(link, over.cold(), followed);
+            self.unheard
+                .note_loaded(link, over.cold(), followed, turn.now.mono);
             return turn.wake();
         }
         let now = turn.now.mono;

@@ -57,8 +57,8 @@ struct Awaited {
     compared: Vec<MemberId>,
     /// How far these had followed the logs of all members. What they lack may have moved to another member until there.
     must_follow: Vec<Followed>,
-    /// Since when the comparison waits for these logs.
-    awaits_logs_since: Option<Millis>,
+    /// Until when the comparison waits for these logs.
+    logs_until: Millis,
     /// When this member began to serve.
     since: Millis,
     /// By then all clients that live have registered again, so that the disk snapshots of others add only dead instances.
@@ -131,7 +131,7 @@ impl Unheard {
             starting: others.iter().filter_map(starting_process).collect(),
             compared: Vec::new(),
             must_follow: Vec::new(),
-            awaits_logs_since: None,
+            logs_until: Millis(0),
             snapshot_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
@@ -179,7 +179,7 @@ impl Unheard {
     }
 
     /// Notes that a member has sent all that it holds over this link. `told`: what it has said of its own start.
-    pub(super) fn note_loaded(&self, link: LinkId, told: ColdStart, followed: Vec<Followed>) {
+    pub(super) fn note_loaded(&self, link: LinkId, told: ColdStart, followed: Vec<Followed>, now: Millis) {
         let mut awaited = self.awaited.lock();
         if awaited
             .members
@@ -190,6 +190,7 @@ impl Unheard {
             if !told.is_read() {
                 awaited.compared.push(link.member);
                 awaited.must_follow.extend(followed);
+                awaited.logs_until = now + LOGS_TIMEOUT;
             }
             awaited.snapshot_rank = awaited.snapshot_rank.max(told.snapshot_rank());
         }
@@ -256,12 +257,11 @@ impl Unheard {
     /// The members with which the disk snapshot can be compared. `None` while a log that they have followed may still arrive.
     fn take_compared(&self, now: Millis) -> Option<Vec<MemberId>> {
         let (must_follow, until) = {
-            let mut awaited = self.awaited.lock();
+            let awaited = self.awaited.lock();
             if awaited.compared.is_empty() {
                 return Some(Vec::new());
             }
-            let until = *awaited.awaits_logs_since.get_or_insert(now) + LOGS_TIMEOUT;
-            (awaited.must_follow.clone(), until.min(awaited.until))
+            (awaited.must_follow.clone(), awaited.logs_until.min(awaited.until))
         };
         if now < until && must_follow.iter().any(|needed| self.awaits_log(needed)) {
             return None;
@@ -270,7 +270,6 @@ impl Unheard {
         // Another load may have ended meanwhile.
         (awaited.must_follow == must_follow).then(|| {
             awaited.must_follow.clear();
-            awaited.awaits_logs_since = None;
             std::mem::take(&mut awaited.compared)
         })
     }
