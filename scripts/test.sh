@@ -4,7 +4,7 @@
 #   scripts/test.sh            the default run: unit tests, and the main paths of all features. Needs no root
 #   scripts/test.sh TIER...    these tiers instead. Each passes by itself
 #
-#   without root:  unit extended lint full interop console ecosystem upgrade migration platforms,
+#   without root:  unit extended lint full interop console ecosystem upgrade migration comparison platforms,
 #                  and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
 #   as root:       smoke combined deploy chaos kubernetes image release arm64
@@ -16,7 +16,7 @@ source "$(dirname "$0")/lib.sh"
 
 all=(extended lint full interop console ecosystem upgrade sim performance hostile soak console-scale deploy chaos
   combined kubernetes image release platforms arm64)
-others=(default unit compile build smoke migration renew-instructions)
+others=(default unit compile build smoke migration comparison renew-instructions)
 
 # tier_named NAME: prints the tier with this name, or the one that has the tests of a former tier
 tier_named() {
@@ -48,7 +48,7 @@ while [ $# -gt 0 ]; do
       ;;
     --only) [ $# -gt 1 ] || die "--only needs a tier, see --help" ;;
     --fast) named+=" lint unit" ;;
-    --all) added+=" ${all[*]} ${NACOS_ADDRESSES:+migration}" ;;
+    --all) added+=" ${all[*]} ${NACOS_ADDRESSES:+migration comparison}" ;;
     --console) added+=" console-scale" ;;
     --*) added+=" $(tier_named "${1#--}")" ;;
     */*)

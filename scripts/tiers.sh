@@ -132,6 +132,7 @@ tier_interop() {
   ignored_tests --test native -- rollouts::python::
   RUST_TEST_THREADS=$cpus all_tests --test clients -- --include-ignored
   step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Java Go Python Node
+  step python3 -B cluster-tests/clients/weights.py "$ROLLCALL_BIN" Java Go Python Node
   step scripts/monitoring.sh "$ROLLCALL_BIN"
   step scripts/api-schema.sh "$ROLLCALL_BIN"
   if unshare --mount true 2>/dev/null; then
@@ -163,6 +164,7 @@ tier_ecosystem() {
   ignored_tests --test long -- ecosystem:: sites::drains:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
   step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Spring Dubbo
+  step python3 -B cluster-tests/clients/weights.py "$ROLLCALL_BIN" Spring Dubbo
   step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
 }
 
@@ -176,10 +178,11 @@ tier_upgrade() {
   CLUSTER_TESTS_0_4_PROGRAM=${CLUSTER_TESTS_0_4_PROGRAM:-$(release_program 4f144aa3)}
   CLUSTER_TESTS_0_5_PROGRAM=${CLUSTER_TESTS_0_5_PROGRAM:-$(release_program 9cdebdbd)}
   CLUSTER_TESTS_0_6_PROGRAM=${CLUSTER_TESTS_0_6_PROGRAM:-$(release_program 05d504fe)}
-  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5,0_6}_PROGRAM
+  CLUSTER_TESTS_0_7_PROGRAM=${CLUSTER_TESTS_0_7_PROGRAM:-$(release_program c73b2d33)}
+  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5,0_6,0_7}_PROGRAM
   with_program
   RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- \
-    rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::
+    rolling_upgrade:: naming::members:: naming::entries:: previous_release:: bridge::preflight:: store_accidents::
   # An unoptimised release needs too long to write the full number.
   export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
   ignored_tests --test native -- ageing::old_tombstones
@@ -197,6 +200,12 @@ tier_migration() {
   scripts/ecosystem.sh >/dev/null
   with_program
   ignored_tests --test long -- ecosystem::migration:: mirror:: "${skipped[@]}"
+}
+
+tier_comparison() {
+  [ -n "${NACOS_ADDRESSES:-}" ] || die "set NACOS_ADDRESSES, see cluster-tests/golden/README.md"
+  with_program
+  ignored_tests --test golden -- sequences::
 }
 
 # The archive has an unoptimised program.
@@ -326,7 +335,7 @@ tier_deploy() {
   needs ip iproute2
   with_optimised_program
   step unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
-  ignored_tests --test native -- dns::resolvers:: dns::member_names:: sites::host_names::
+  ignored_tests --test native -- dns::resolvers:: dns::member_names:: dns::instance_names:: sites::host_names::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
   RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests recreation
   step scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"

@@ -12,6 +12,7 @@
 //! | [`known_differences`] | the list of deliberate differences, and of cases that need a missing function |
 //! | [`mutate`] | plants faults in correct answers, to prove that the comparison finds them |
 //! | [`report`] | prints cases that are answered differently |
+//! | `sequences` | compares random sequences of calls instead of chosen cases |
 //!
 //! `golden/README.md` describes the recordings and the environment variables.
 
@@ -34,6 +35,8 @@ mod recorder;
 mod replay;
 mod report;
 mod schedule;
+#[cfg(feature = "extended")]
+mod sequences;
 mod udp;
 mod zip_file;
 
