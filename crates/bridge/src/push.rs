@@ -224,6 +224,7 @@ async fn write_one(link: &Link, node: &AdminClient, difference: &Difference<'_>)
             node.set_cluster(service, name, settings).await
         }
         (Subject::Instance(service, ..), Some(Value::Instance(instance))) => {
+            note_override(link, service, instance);
             node.register_persistent(service, instance).await
         }
         (Subject::Instance(service, ip, port), None) => {
@@ -232,6 +233,16 @@ async fn write_one(link: &Link, node: &AdminClient, difference: &Difference<'_>)
         }
         _ => Ok(()),
     }
+}
+
+/// Nacos gets what callers get. The mirror must know the registered values, or an override would never end.
+fn note_override(link: &Link, service: &ServiceKey, pushed: &Instance) {
+    link.app.executor().with_node(|node, turn| {
+        let found = node.registry().service(service);
+        if let Some(details) = found.and_then(|found| found.details(&pushed.row_key())) {
+            rollcall_mirror::note_passed(node.registry(), service, &details.shown.instance, pushed, turn);
+        }
+    });
 }
 
 /// Returns what Nacos refuses, each with the reason. `is_bridged`: a creation gives way to a publication that has come between.

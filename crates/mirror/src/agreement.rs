@@ -80,6 +80,17 @@ impl Agreement {
         Agreement::new(basis, false)
     }
 
+    /// For an instance of Nacos that has no mirrored row yet, and shows an override of this cluster in these fields.
+    pub(crate) fn of_returned(listed: &Arc<Instance>, passed: &[Field]) -> Self {
+        // Otherwise an operator of Nacos has disabled it, which is news here.
+        let enabled = listed.enabled || !passed.contains(&Field::Enabled);
+        let agreed = Instance {
+            enabled,
+            ..Instance::clone(listed)
+        };
+        Agreement::new(Basis::Agreed(Arc::new(agreed)), false)
+    }
+
     /// For a mirrored instance, which has the values `registered` without what operators have set here. A persistent one that
     /// has changed unseen is disputed, since Nacos may have been set back.
     pub(crate) fn of_mirrored(
@@ -115,6 +126,11 @@ impl Agreement {
     /// Whether an override is on its way to the lists of Nacos.
     pub(crate) fn is_passing(&self, now: Millis) -> bool {
         self.sent.is_some() || (self.is_passing && now < self.settled_at)
+    }
+
+    /// Until when Nacos may show former values.
+    pub(crate) fn settled_at(&self) -> Millis {
+        self.settled_at
     }
 
     /// Ends a dispute.

@@ -14,6 +14,7 @@ use crate::links::{Links, Purpose};
 use crate::list::SortedList;
 use crate::member::{Member, Role};
 use crate::message::{Action, AdminRequest, Failure, LinkId, NacosList, Request, Rows};
+use crate::passed;
 use crate::report::Refused;
 use crate::tracking::{Absence, Reconciliation, Tracking, served};
 
@@ -228,6 +229,8 @@ impl Import {
             .list
             .as_ref()
             .map_or((&nothing, false), |(list, at)| (list, *at >= warm_at));
+        let registry = member.registry();
+        let passed = passed::of_service(registry, service);
         let mut look = Reconciliation {
             service,
             here,
@@ -236,11 +239,14 @@ impl Import {
             actions,
             unequal: Vec::new(),
             due: None,
+            passed: &passed,
+            newly_passed: Vec::new(),
         };
         let is_inspected = self.inspection.disabled.is_some();
         self.tracking
             .reconcile_exported(&mut look, local.exportable, local.export, is_inspected);
         let wanted = self.tracking.reconcile_mirrored(&mut look);
+        look.store_passed(registry, is_inspected && self.list.is_some(), turn);
         let mut removals = Removals {
             here,
             now,
@@ -258,7 +264,7 @@ impl Import {
             here,
             (&wanted, has_same_entries),
             list.is_protected,
-            member.registry().clock().wall(turn.now),
+            registry.clock().wall(turn.now),
             |row| removals.is_gone(row),
             |instance, is_new| {
                 let further = list.further.get(&instance.row_key()).into_iter().flatten();
@@ -270,19 +276,9 @@ impl Import {
         let is_disabled = |write: &MirrorWrite| matches!(write, MirrorWrite::Put(it) if !it.enabled);
         let has_disabled = found.writes.iter().any(is_disabled);
         let second_look = has_disabled.then_some(now + RECHECK_DELAY);
-        member.registry().write_mirrored_with_entries(
-            service,
-            found.writes,
-            &list.further,
-            Cause::Mirrored,
-            turn,
-        );
-        let due = look
-            .due
-            .into_iter()
-            .chain(second_look)
-            .chain(found.valid_for.map(|time| now + time))
-            .min();
+        registry.write_mirrored_with_entries(service, found.writes, &list.further, Cause::Mirrored, turn);
+        let times = [look.due, second_look, found.valid_for.map(|time| now + time)];
+        let due = times.into_iter().flatten().min();
         if self.list.is_none() {
             return due;
         }

@@ -11,6 +11,7 @@ use crate::import::{Import, Local};
 use crate::links::Links;
 use crate::member::Member;
 use crate::message::{Action, AdminRequest, Failure, LinkEvent, LinkId, Side};
+use crate::passed::Sweep;
 use crate::report::{Refused, ServiceReport, Totals, address};
 use crate::tracking::Absence;
 
@@ -72,6 +73,7 @@ pub struct Machine {
     /// Since when the other members have exported what this view asks of them.
     peers_exported: Option<Millis>,
     last_tick: Millis,
+    sweep: Sweep,
 }
 
 impl Machine {
@@ -257,6 +259,7 @@ impl Machine {
     pub fn work(&mut self, member: &dyn Member, turn: &mut Turn<'_>) -> Vec<Action> {
         let now = turn.now.mono;
         self.heed_stall(now);
+        self.sweep.run_if_due(member.registry(), turn);
         let view = Some(member.view());
         if self.view != view {
             (self.view, self.peers_exported) = (view, None);

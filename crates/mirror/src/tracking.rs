@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rollcall_core::registry::BridgedRows;
-use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
+use rollcall_core::{Instance, Millis, Registry, RowKey, ServiceKey, Turn};
 
-use crate::agreement::Agreement;
+use crate::agreement::{Agreement, Moves};
 use crate::export::Export;
 use crate::list::SortedList;
 use crate::message::{Action, AdminRequest, Rows, Side};
+use crate::passed::{PassedOverride, PassedOverrides};
 use crate::values::{Field, are_same, differing, with};
 
 /// The state of a persistent instance that Nacos lacks.
@@ -41,6 +42,9 @@ pub(crate) struct Reconciliation<'a> {
     /// The rows of which callers get something else on each side, each with the reason.
     pub(crate) unequal: Vec<(RowKey, &'static str)>,
     pub(crate) due: Option<Millis>,
+    pub(crate) passed: &'a PassedOverrides,
+    /// Those of `passed` that have changed, and new ones.
+    pub(crate) newly_passed: Vec<PassedOverride>,
 }
 
 /// An instance as callers here get it.
@@ -55,6 +59,74 @@ pub(crate) fn served(here: &BridgedRows, key: &RowKey, registered: &Arc<Instance
 }
 
 impl Reconciliation<'_> {
+    fn come_back(&mut self, time: Option<Millis>) {
+        self.due = self.due.into_iter().chain(time.filter(|at| *at > self.now)).min();
+    }
+
+    /// Notes what is passed for a mirrored instance, and forgets a value once neither side has it.
+    fn remember(
+        &mut self,
+        key: &RowKey,
+        agreement: &Agreement,
+        moves: &Moves,
+        [base, here, there]: [&Arc<Instance>; 3],
+    ) {
+        let former = self.passed.get(key);
+        if former.is_none() && moves.passed.is_none() {
+            return;
+        }
+        let former = former.cloned().unwrap_or_else(|| PassedOverride::none(base));
+        let mut over = former.clone();
+        over.forget(&moves.followed);
+        if let Some((values, _)) = &moves.passed {
+            over.add(base, values);
+        } else if agreement.is_passing(self.now) {
+            self.come_back(Some(agreement.settled_at()));
+        } else if agreement.failure.is_none() {
+            let (mut ended, shown) = (
+                over.fields(),
+                [over.shown_by(here), over.shown_by(there)].concat(),
+            );
+            ended.retain(|field| !shown.contains(field));
+            over.forget(&ended);
+        }
+        self.newly_passed.extend((over != former).then_some(over));
+    }
+
+    /// Writes the changes of what was passed. `has_whole_list`: the list of Nacos is known, with its disabled instances.
+    pub(crate) fn store_passed(&mut self, registry: &Registry, has_whole_list: bool, turn: &mut Turn<'_>) {
+        if has_whole_list {
+            // Nacos does not say why an instance has gone. A move counts as a deregistration.
+            for row in self.take_moved() {
+                registry.end_persistent_override(self.service, &row, turn);
+            }
+        }
+        for over in &self.newly_passed {
+            over.store(registry, self.service, turn);
+        }
+    }
+
+    /// Forgets what was passed for the providers that have left Nacos and are registered here, and returns their rows.
+    fn take_moved(&mut self) -> Vec<RowKey> {
+        let mut moved = Vec::new();
+        for (key, over) in self.passed {
+            let is_native = self
+                .here
+                .native
+                .get(key)
+                .is_some_and(|it| it.registered.is_some());
+            let adjusted = self.here.adjusted.get(key);
+            let is_persistent = adjusted.is_some_and(|view| view.instance.is_persistent);
+            if is_native && !is_persistent && !self.list.foreign.contains_key(key) {
+                let mut over = over.clone();
+                over.forget(&over.fields());
+                self.newly_passed.push(over);
+                moved.push(key.clone());
+            }
+        }
+        moved
+    }
+
     /// Returns `base` with the fields that follow Nacos.
     fn reconcile(
         &mut self,
@@ -65,12 +137,11 @@ impl Reconciliation<'_> {
         let adjusted = self.here.adjusted.get(key);
         let is_quarantined = adjusted.is_some_and(|view| view.is_quarantined);
         let moves = agreement.reconcile(here, there, is_quarantined, self.now);
-        self.due = self
-            .due
-            .into_iter()
-            .chain(moves.due.filter(|at| *at > self.now))
-            .min();
+        self.come_back(moves.due);
         let result = with(base, there, &moves.followed);
+        if !agreement.is_exported {
+            self.remember(key, agreement, &moves, [&result, here, there]);
+        }
         let is_base_enough = adjusted.is_none() && !agreement.is_exported;
         let mut followed = moves.followed;
         // An override would give each entry of the row the metadata of the first.
@@ -145,14 +216,25 @@ impl Tracking {
         {
             let known = here.mirrored.get(key).and_then(|row| row.instance.as_ref());
             let has_returned = self.absences.remove(key).is_some();
-            let Some(base) = known.filter(|_| !has_returned) else {
-                self.agreements.insert(key.clone(), Agreement::of_new(listed));
+            let over = look.passed.get(key);
+            let masked = over.map(|over| over.shown_by(listed)).unwrap_or_default();
+            let unmasked = |it: &Arc<Instance>| over.map_or_else(|| it.clone(), |over| over.unmasked(it));
+            let Some(base) = known.filter(|_| !has_returned).map(unmasked) else {
+                let agreement = match masked.is_empty() {
+                    true => Agreement::of_new(listed),
+                    false => Agreement::of_returned(listed, &masked),
+                };
+                self.agreements.insert(key.clone(), agreement);
+                *listed = unmasked(listed);
+                // The row may be unchanged, and then causes no further look.
+                look.come_back(over.map(|_| look.now + Millis(1)));
                 continue;
             };
-            let served = served(here, key, base);
+            let served = served(here, key, &base);
             let agreement = self.agreements.entry(key.clone());
-            let agreement = agreement.or_insert_with(|| Agreement::of_mirrored(base, &served, listed));
-            let values = look.reconcile(agreement, key, [base, &served, listed]);
+            let agreement = agreement
+                .or_insert_with(|| Agreement::of_mirrored(&with(&base, listed, &masked), &served, listed));
+            let values = look.reconcile(agreement, key, [&base, &served, listed]);
             *listed = with(listed, &values, &differing(listed, &values));
         }
         let is_absent = |key: &RowKey| {

@@ -84,3 +84,22 @@ async fn a_provider_that_returns_to_nacos_is_listed_again() -> Result<()> {
     all_callers_get(node, &nacos, "orders", &[(1, 1.0)]).await;
     Ok(())
 }
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_weight_that_a_push_has_written_ends_on_both_sides() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    let database = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let (address, port) = (database.local_addr()?.to_string(), database.local_addr()?.port());
+    write_persistent(node, "POST", port, "").await?;
+    rollcall(node, &["weight", "database", &address, "0.5", "--for", "15s"])
+        .await?
+        .ok()?;
+    let pushed = super::with_login(node, "push", &[&nacos.url(0), "--apply"]).await?;
+    ensure!(pushed.code == 0, "{pushed:?}");
+    for weight in [0.5, 1.0] {
+        all_callers_get(node, &nacos, "database", &[(port.into(), weight)]).await;
+    }
+    Ok(())
+}

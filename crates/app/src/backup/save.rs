@@ -21,6 +21,7 @@ use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::secret_item::SecretItem;
 use rollcall_domain::backup::whole_file::Writer;
 use rollcall_domain::users::item::UserItem;
+use rollcall_mirror::is_passed_record;
 use rollcall_node::fallbacks::is_drain_record;
 use rollcall_node::{Node, NodeError};
 use rollcall_platform::work_limit::WorkPermit;
@@ -427,6 +428,11 @@ fn operator_data(node: &Node, bucket: usize) -> Vec<Item> {
     let mut found = registry.operator_data(bucket);
     // A backup is restored later, or at another site.
     found.retain(|op| !matches!(op, RowOp::Record { key, .. } if is_drain_record(key)));
+    // The bridge writes these without regard to the limit for metadata, and one of them must not stop a restore.
+    found.retain(|op| match op {
+        RowOp::Record { key, record: Some(record), .. } if is_passed_record(key) => node.records.write_rules().check_record(key, record).is_ok(),
+        _ => true,
+    });
     for op in &mut found {
         // Instances count more than settings. Otherwise the settings would keep the instances from coming back.
         if let RowOp::Record {

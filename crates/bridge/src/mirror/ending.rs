@@ -101,6 +101,8 @@ pub(crate) async fn remove_all(app: &Application) {
         let (registry, ownership) = (node.registry(), node.mirroring.ownership());
         let mut services = registry.mirrored_services();
         if services.is_empty() && round >= ROUNDS {
+            app.executor()
+                .with_node(|_, turn| rollcall_mirror::forget_passed(registry, turn));
             return;
         }
         services.retain(|service| round > OWNER_ROUNDS || ownership.owner(service) == Some(registry.me()));

@@ -7,6 +7,7 @@ mod cases;
 mod entries;
 mod nacos;
 mod operators;
+mod override_ends;
 mod random_runs;
 mod world;
 
