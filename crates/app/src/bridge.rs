@@ -33,6 +33,11 @@ pub trait NacosBridge: Any + Send + Sync {
     /// The mirrored persistent instances that the store lacks, or has in an older form.
     fn persistent_instances(&self, registry: &Registry) -> Vec<(ServiceKey, Arc<Instance>)>;
 
+    /// Lists the persistent instances of Nacos that only the store still has. Call it before the node serves.
+    fn restore_instances(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
     /// Registers a persistent instance at Nacos, and waits a little for the mirror to show that. Returns true when it does.
     fn register<'a>(
         &'a self,

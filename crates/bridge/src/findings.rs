@@ -8,23 +8,49 @@ use rollcall_api_types::bridge::{BridgeFinding, BridgeFindingKind as Kind, Bridg
 pub(crate) const MAX_ITEMS: usize = 100;
 
 #[derive(Default)]
-pub(crate) struct Findings(BTreeMap<Kind, BTreeSet<String>>);
+pub(crate) struct Findings {
+    items: BTreeMap<Kind, BTreeSet<String>>,
+    /// The message and the advice, where more is known than the kind says.
+    words: BTreeMap<Kind, [&'static str; 2]>,
+}
 
 impl Findings {
     pub(crate) fn add(&mut self, kind: Kind, items: impl IntoIterator<Item: ToString>) {
         for item in items {
-            self.0.entry(kind).or_default().insert(item.to_string());
+            self.items.entry(kind).or_default().insert(item.to_string());
         }
     }
 
+    /// Notes a member whose replica of the store is behind. It would lack the instances that the end takes over.
+    pub(crate) fn add_behind(&mut self, member: &str) {
+        self.add(Kind::MemberSilent, [format!("{member} is behind")]);
+        let words = [
+            "Members of this cluster do not answer, or their store is behind",
+            "See `rollcall status`",
+        ];
+        self.words.insert(Kind::MemberSilent, words);
+    }
+
+    /// Notes a member that has lost Nacos, while others reach it.
+    pub(crate) fn add_lost(&mut self, member: &str) {
+        self.add(
+            Kind::NacosSilent,
+            [format!("{member} does not reach Nacos, but other members do")],
+        );
+        let advice = "Repair the way from the named Rollcall node to Nacos. If a member runs a release before 0.8.0, stop that \
+                      node meanwhile, so that the others mirror its services";
+        self.words
+            .insert(Kind::NacosSilent, [words(Kind::NacosSilent)[0], advice]);
+    }
+
     pub(crate) fn has(&self, kinds: &[Kind]) -> bool {
-        kinds.iter().any(|kind| self.0.contains_key(kind))
+        kinds.iter().any(|kind| self.items.contains_key(kind))
     }
 
     pub(crate) fn verdict(&self) -> BridgeVerdict {
         if self.has(&[Kind::NacosSilent, Kind::MemberSilent, Kind::UnknownNodes]) {
             BridgeVerdict::Unknown
-        } else if self.0.keys().copied().any(blocks) {
+        } else if self.items.keys().copied().any(blocks) {
             BridgeVerdict::No
         } else {
             BridgeVerdict::Yes
@@ -45,7 +71,12 @@ impl Findings {
 
     pub(crate) fn shown(self) -> Vec<BridgeFinding> {
         let show = |(kind, items): (Kind, BTreeSet<String>)| {
-            let [message, advice] = words(kind).map(str::to_owned);
+            let [message, advice] = self
+                .words
+                .get(&kind)
+                .copied()
+                .unwrap_or(words(kind))
+                .map(str::to_owned);
             BridgeFinding {
                 kind,
                 blocks: blocks(kind),
@@ -55,7 +86,7 @@ impl Findings {
                 items: items.into_iter().take(MAX_ITEMS).collect(),
             }
         };
-        self.0.into_iter().map(show).collect()
+        self.items.into_iter().map(show).collect()
     }
 }
 

@@ -14,7 +14,7 @@ use crate::applications::MovedClients;
 use crate::attached::{Attachment, Halves};
 use crate::lifecycle;
 use crate::mirror::state::Mirror;
-use crate::mirror::{self, members, pass_through};
+use crate::mirror::{self, durable_copy, members, pass_through};
 use crate::state::Bridging;
 
 /// The questions of other members that the bridge answers.
@@ -23,6 +23,7 @@ pub const QUESTIONS: &[QuestionRow] = &[
     question_row::<members::Awaited>(),
     question_row::<members::HasExported>(),
     question_row::<members::MirrorReport>(),
+    question_row::<members::ReachesNacos>(),
     question_row::<members::Settle>(),
 ];
 
@@ -59,6 +60,10 @@ impl NacosBridge for Attachment {
 
     fn persistent_instances(&self, registry: &Registry) -> Vec<(ServiceKey, Arc<Instance>)> {
         mirror::persistent_instances(registry)
+    }
+
+    fn restore_instances(&self) -> BoxFuture<'_, ()> {
+        Box::pin(durable_copy::restore(&self.app))
     }
 
     fn register<'a>(

@@ -12,6 +12,8 @@ use crate::error::BridgeError;
 
 /// The application name of the bridge's connections at Nacos.
 pub(crate) const APP_NAME: &str = "rollcall-bridge";
+/// That of the connection by which the majority of a split cluster shows that it exports.
+pub(crate) const BEACON_NAME: &str = "rollcall-bridge-majority";
 
 /// The configurations of Nacos.
 pub(crate) struct Listing {

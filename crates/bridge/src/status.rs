@@ -73,6 +73,12 @@ async fn make(link: &Link, sender: &Sender) -> BridgeStatus {
             Kind::OpenAccess,
             (survey.has_auth && report.is_open).then_some(&member),
         );
+        if report.is_behind {
+            survey.findings.add_behind(&member);
+        }
+        if report.has_lost_nacos {
+            survey.findings.add_lost(&member);
+        }
         if !report.is_complete {
             survey
                 .findings

@@ -17,7 +17,7 @@ use crate::error::BridgeError;
 use crate::findings::Findings;
 use crate::link::Link;
 use crate::mirror::ID_PREFIX;
-use crate::nacos::APP_NAME;
+use crate::nacos::{APP_NAME, BEACON_NAME};
 use crate::sides::{Sides, follows_nacos};
 
 /// Time after which a node counts as silent.
@@ -71,7 +71,7 @@ impl Survey {
     }
 
     fn add_client(&mut self, ip: &str, application: &str, agent: &str) {
-        if application != APP_NAME {
+        if ![APP_NAME, BEACON_NAME].contains(&application) {
             self.clients.add(ip, application);
             self.findings
                 .add(Kind::Clients, [format!("{ip} {application} ({agent})")]);

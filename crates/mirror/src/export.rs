@@ -46,7 +46,9 @@ pub(crate) fn exportable(service: &ServiceKey, here: &BridgedRows, member: &dyn 
         };
         Some((key.clone(), row.listed.clone().or_else(disabled)?))
     });
-    exported.filter(|(_, instance)| !instance.is_persistent).collect()
+    exported
+        .filter(|(_, instance)| !instance.is_persistent && member.exports())
+        .collect()
 }
 
 /// The nodes for a copy, the best first. That of the other copy comes last.

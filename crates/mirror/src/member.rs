@@ -13,6 +13,11 @@ pub trait Member {
     /// Its role for a service.
     fn role(&self, service: &ServiceKey) -> Option<Role>;
 
+    /// False while it leaves all exports to other members, whatever its role. A change must also change [`Member::view`].
+    fn exports(&self) -> bool {
+        true
+    }
+
     /// Why it does not take an instance of Nacos. `is_new` is false for a change of a mirrored row.
     fn refusal(&self, service: &ServiceKey, instance: &Instance, is_new: bool) -> Option<String>;
 

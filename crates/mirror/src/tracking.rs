@@ -201,7 +201,7 @@ impl Tracking {
             look.reconcile(agreement, key, [instance, instance, there]);
         }
         let reason = "Nacos lists it as exported, and this cluster does not export it. A dead Nacos node keeps such a copy for \
-                      3 minutes. If it stays, a second cluster has a bridge to this Nacos";
+                      3 minutes. If it stays, a member is cut off from the others, or a second cluster has a bridge to this Nacos";
         let left_over = list.exported.keys().filter(|key| !exportable.contains_key(key));
         look.unequal.extend(left_over.map(|key| (key.clone(), reason)));
     }

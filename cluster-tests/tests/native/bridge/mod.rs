@@ -5,7 +5,11 @@ mod configurations;
 #[cfg(feature = "all")]
 mod cost;
 pub(crate) mod fake_nacos;
+#[cfg(feature = "full")]
+mod member_faults;
 mod operators;
+#[cfg(feature = "extended")]
+mod outages;
 mod preflight;
 mod transitions;
 mod way_back;

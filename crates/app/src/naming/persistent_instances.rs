@@ -89,6 +89,15 @@ pub(crate) fn put_command(
     }
     announce(exec, service, &row, Cause::Registered, by);
     let key = key(service, &instance.ip, instance.port);
+    let value = encode(instance, time).map_err(|error| NodeError::NotStored(error.to_string()))?;
+    Ok(InstanceCommand::Put { key, value })
+}
+
+/// An instance as the store keeps it. [`read`] returns `time` with it.
+///
+/// # Errors
+/// It cannot be encoded.
+pub fn encode(instance: Instance, time: u64) -> Result<Vec<u8>, postcard::Error> {
     let stored = StoredInstance::V1 {
         cluster: instance.cluster,
         weight: instance.weight,
@@ -98,8 +107,7 @@ pub(crate) fn put_command(
         instance_id: instance.instance_id,
         time,
     };
-    let value = postcard::to_stdvec(&stored).map_err(|error| NodeError::NotStored(error.to_string()))?;
-    Ok(InstanceCommand::Put { key, value })
+    postcard::to_stdvec(&stored)
 }
 
 /// Announces a deregistration, and returns the command that the caller must write.

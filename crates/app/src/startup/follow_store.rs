@@ -213,13 +213,21 @@ async fn catch_up(app: &Application) {
             heard = Instant::now();
         } else if !serves_old && heard.elapsed() > LEADER {
             warn!("the replicated store has no leader, so this node may serve old persistent data");
+            restore_mirrored(app).await;
             store_gate::update(app);
             exec.with_node(|node, turn| node.persistent.serve_old(turn));
             serves_old = true;
         }
         sleep(RETRY_INTERVAL).await;
     }
+    restore_mirrored(app).await;
     exec.node().lists.set_awaits_store(false);
+}
+
+async fn restore_mirrored(app: &Application) {
+    if let Some(bridge) = app.bridge() {
+        bridge.restore_instances().await;
+    }
 }
 
 /// An empty node that has found no store at its start serves as a part of a new cluster. A member with a store may still appear.

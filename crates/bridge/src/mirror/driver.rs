@@ -1,16 +1,17 @@
 //! Feeds the machine of the mirror, and carries out its actions.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use rollcall_app::application::Application;
 use rollcall_app::naming::followed_values;
 use rollcall_core::events::Author;
-use rollcall_core::{Instance, Millis, Registry, RowKey, ServiceKey};
+use rollcall_core::{Instance, MemberId, Millis, Registry, RowKey, ServiceKey};
 use rollcall_mirror::{Action, Failure, LinkEvent, LinkId, Machine, Member, Request, Role, TICK};
 use rollcall_node::Node;
 use rollcall_node::mirroring::{OwnershipView, Stage};
@@ -23,7 +24,7 @@ use crate::attached::Attached;
 use crate::mirror::admin_requests::{AdminRequests, Response};
 use crate::mirror::link::Link;
 use crate::mirror::state::{Running, Source};
-use crate::mirror::{members, names, removals, stored_copies};
+use crate::mirror::{durable_copy, majority, members, names, reach, removals, stored_copies};
 
 /// Events that wait for the machine. Then the links stop reading.
 const MAX_EVENTS: usize = 64;
@@ -42,6 +43,9 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
         source: Mutex::new(Arc::new(source)),
         names: Mutex::default(),
         last_answer: Mutex::default(),
+        reach: Mutex::default(),
+        without_nacos: Mutex::default(),
+        yields_exports: AtomicBool::new(false),
     });
     let (events, received) = mpsc::channel(MAX_EVENTS);
     let driver = Driver {
@@ -61,6 +65,10 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
         never = Box::pin(members::tell_awaited(&app)) => never,
         never = Box::pin(removals::judge_instances(&app, &running)) => never,
         never = Box::pin(stored_copies::release(&app)) => never,
+        never = Box::pin(durable_copy::keep(&app)) => never,
+        never = Box::pin(reach::probe(&app, &running)) => never,
+        never = Box::pin(reach::compare(&app, &running)) => never,
+        never = Box::pin(majority::watch(&app, &running)) => never,
     }
 }
 
@@ -75,6 +83,8 @@ async fn follow(running: &Running, mut sources: mpsc::Receiver<Source>) -> Infal
 struct ThisMember<'a> {
     node: &'a Node,
     ownership: Arc<OwnershipView>,
+    without_nacos: BTreeSet<MemberId>,
+    yields_exports: bool,
 }
 
 impl Member for ThisMember<'_> {
@@ -83,11 +93,22 @@ impl Member for ThisMember<'_> {
     }
 
     fn view(&self) -> u64 {
-        self.ownership.number()
+        let lost = self.without_nacos.iter().map(|member| member.0);
+        lost.fold(self.ownership.number(), u64::wrapping_add) ^ u64::from(self.yields_exports)
     }
 
     fn role(&self, service: &ServiceKey) -> Option<Role> {
-        Role::among(&self.registry().me(), self.ownership.ranked(service))
+        let has_lost = |member: &MemberId| self.without_nacos.contains(member);
+        let have_all_lost = self.ownership.ranked(service).all(|member| has_lost(&member));
+        let ranked = self.ownership.ranked(service);
+        Role::among(
+            &self.registry().me(),
+            ranked.filter(|member| have_all_lost || !has_lost(member)),
+        )
+    }
+
+    fn exports(&self) -> bool {
+        !self.yields_exports
     }
 
     fn refusal(&self, service: &ServiceKey, instance: &Instance, is_new: bool) -> Option<String> {
@@ -192,6 +213,8 @@ impl Driver<'_> {
                     &ThisMember {
                         node,
                         ownership: node.mirroring.ownership(),
+                        without_nacos: self.running.without_nacos.lock().clone(),
+                        yields_exports: self.running.yields_exports.load(Ordering::Relaxed),
                     },
                     turn,
                 )

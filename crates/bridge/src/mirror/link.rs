@@ -93,7 +93,7 @@ impl Link {
     }
 }
 
-async fn check_health(connection: &Connection) -> Result<Infallible, Error> {
+pub(super) async fn check_health(connection: &Connection) -> Result<Infallible, Error> {
     loop {
         sleep(HEALTH_CHECK).await;
         if let Err(error @ (Error::Timeout | Error::Unreachable { .. })) =

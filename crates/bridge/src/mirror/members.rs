@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_app::application::Application;
@@ -44,6 +45,12 @@ pub(crate) struct Report {
     /// True when it serves clients without a login. Members of 0.2.0 do not tell it.
     #[serde(default)]
     pub(crate) is_open: bool,
+    /// True when its replica of the store lacks committed writes. Members before 0.8.0 do not tell it.
+    #[serde(default)]
+    pub(crate) is_behind: bool,
+    /// True when it has lost Nacos, which another member reaches.
+    #[serde(default)]
+    pub(crate) has_lost_nacos: bool,
     /// The services that it owns, without those that are empty on both sides.
     pub(crate) services: Vec<ServiceReport>,
 }
@@ -51,6 +58,21 @@ pub(crate) struct Report {
 /// The reports of all members, with the services that `sender` may see.
 pub(crate) async fn reports(app: &Application, sender: &Sender) -> Answers<Report> {
     ask_all(app, sender, MirrorReport).await
+}
+
+/// The reports of the other members that answer, without services.
+pub(super) async fn brief_reports(app: &Application) -> Vec<(SmolStr, Report)> {
+    let nobody = Sender {
+        scope: Scope::Nothing,
+        ..Sender::default()
+    };
+    ask_others(app, &nobody, MirrorReport).await.answers
+}
+
+/// Another member that has not learnt of the end of the bridge.
+pub(super) async fn still_mirroring(app: &Application) -> Option<SmolStr> {
+    let mut reports = brief_reports(app).await.into_iter();
+    reports.find_map(|(member, report)| report.is_running.then_some(member))
 }
 
 /// The members that are not known to read mirrored rows.
@@ -78,6 +100,8 @@ impl Question for MirrorReport {
             error: totals.error,
             last_answer_ms: running.last_answer.lock().map(|at| now.since(at).0),
             is_open: app.executor().node().rights().login() != Login::On,
+            is_behind: app.store().status().behind,
+            has_lost_nacos: running.reach.lock().has_lost(),
             services: Vec::new(),
         };
         let owned = running.machine.lock().owned();
@@ -105,6 +129,35 @@ impl Question for HasExported {
         app.mirror()
             .running()
             .is_some_and(|running| running.machine.lock().has_exported(self.0))
+    }
+}
+
+/// Asks a member about its way to Nacos.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ReachesNacos;
+
+/// The answer to [`ReachesNacos`].
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct NacosReach {
+    /// True when its last probe has succeeded.
+    pub(super) reaches: bool,
+    /// True while it leaves its services to the others.
+    pub(super) has_lost: bool,
+}
+
+impl Question for ReachesNacos {
+    const NAME: &'static str = "mirrorReach";
+    type Answer = NacosReach;
+
+    async fn answer(self, app: &Application, _: Scope) -> NacosReach {
+        let of = |running: Arc<Running>| {
+            let reach = running.reach.lock();
+            NacosReach {
+                reaches: reach.reaches(),
+                has_lost: reach.has_lost(),
+            }
+        };
+        app.mirror().running().map(of).unwrap_or_default()
     }
 }
 

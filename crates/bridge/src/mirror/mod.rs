@@ -6,19 +6,26 @@
 //! | `link`, `admin_requests` | one gRPC connection; requests to the admin API |
 //! | `names` | polls the names of services |
 //! | `members` | what members ask each other: reports, hand-over, awaited services |
+//! | `reach`, `reach_state` | lets others take over from a member that has lost Nacos |
+//! | `majority` | lets only the majority of a split cluster export |
 //! | `driver` | feeds the machine, and carries out its actions |
 //! | `pass_through` | passes writes of persistent instances to Nacos |
 //! | `removals` | counts what Nacos removes |
 //! | `stored_copies` | lets imported persistent instances give way to their mirrors |
+//! | `durable_copy` | keeps the mirrored persistent instances in the store, and lists them again after an outage |
 //! | `ending` | what becomes of mirrored instances after a bridge, and which ones a backup has |
 
 mod admin_requests;
 mod driver;
+pub(crate) mod durable_copy;
 mod ending;
 mod link;
+mod majority;
 pub(crate) mod members;
 mod names;
 pub(crate) mod pass_through;
+mod reach;
+mod reach_state;
 pub(crate) mod removals;
 pub(crate) mod state;
 mod stored_copies;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use rollcall_app::application::Application;
+use rollcall_app::naming::persistent_instances::key;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::MirrorWrite;
 use rollcall_core::{Instance, RowKey, ServiceKey};
@@ -13,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::attached::Attached;
 use crate::hidden_registrations::has_same_values;
+use crate::mirror::durable_copy;
 use crate::mirror::members::await_services;
 
 /// Time for the write and its way back. Clients give up after 3 s.
@@ -49,21 +51,21 @@ pub(crate) async fn register(
     if !pass(app, &|node| node.register_persistent(service, instance)).await? {
         return Ok(false);
     }
-    let is_shown = || {
-        let rows = app.executor().node().registry().bridged_rows(service).mirrored;
-        let found = rows
-            .get(&instance.row_key())
-            .and_then(|row| row.instance.as_ref());
-        found.is_some_and(|it| has_same_values(it, instance))
+    let shown = || {
+        let mut rows = app.executor().node().registry().bridged_rows(service).mirrored;
+        let found = rows.remove(&instance.row_key())?.instance;
+        found.filter(|it| has_same_values(it, instance))
     };
     let coming_back = async {
         await_services(app, std::slice::from_ref(service)).await;
-        while !is_shown() {
+        while shown().is_none() {
             sleep(POLL_INTERVAL).await;
         }
     };
     timeout_at(deadline, Box::pin(coming_back)).await.ok();
-    Ok(is_shown())
+    let Some(shown) = shown() else { return Ok(false) };
+    durable_copy::write_now(app, key(service, &shown.ip, shown.port), Some(&shown)).await;
+    Ok(true)
 }
 
 /// Deregisters at Nacos, and hides the mirrored instance. So it counts as no removal by Nacos, and the end of the bridge does not
@@ -86,6 +88,7 @@ pub(crate) async fn deregister(
     let writes = rows.into_keys().map(MirrorWrite::Supersede).collect();
     app.executor()
         .with_node(|_, turn| registry.write_mirrored(service, writes, Cause::Deregistered, turn));
+    durable_copy::write_now(app, key(service, ip, port), None).await;
     Ok(())
 }
 

@@ -1,12 +1,16 @@
 //! What the parts of the mirror share, and its metrics.
 
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
-use rollcall_core::{Count, Metrics, Millis};
+use rollcall_core::{Count, MemberId, Metrics, Millis};
 use rollcall_migration::Nacos;
 use rollcall_mirror::{Machine, Totals};
 use rollcall_platform::metrics::Sources;
+
+use crate::mirror::reach_state::ReachState;
 
 /// The mirror of this member, with or without a bridge.
 #[derive(Default)]
@@ -15,6 +19,8 @@ pub(crate) struct Mirror {
     pub(super) n_lists: Count,
     pub(super) n_batches: Count,
     pub(super) n_failures: Count,
+    /// The copies of persistent instances in the store, as the leader has last seen them.
+    pub(super) n_stored: AtomicUsize,
 }
 
 /// The way to the Nacos that is mirrored.
@@ -33,6 +39,11 @@ pub(super) struct Running {
     pub(super) names: Mutex<Option<Result<(), String>>>,
     /// When Nacos has last sent a list or names.
     pub(super) last_answer: Mutex<Option<Millis>>,
+    pub(super) reach: Mutex<ReachState>,
+    /// The members that leave their services to others, because they have lost Nacos.
+    pub(super) without_nacos: Mutex<BTreeSet<MemberId>>,
+    /// True while this member is cut off from a majority that exports to Nacos.
+    pub(super) yields_exports: AtomicBool,
 }
 
 impl Running {
@@ -99,6 +110,15 @@ impl Mirror {
             "rollcall_bridge_held_instances",
             "Instances whose removal or change at Nacos waits for an operator, in the services that this node owns",
             totals.n_held,
+        );
+        out.gauge(
+            "rollcall_bridge_stored_instances",
+            "Persistent instances of Nacos that have a copy in the store; 0 except at the leader",
+            if self.is_running() {
+                self.n_stored.load(Ordering::Relaxed)
+            } else {
+                0
+            },
         );
         out.gauge(
             "rollcall_bridge_pending_services",

@@ -3,8 +3,11 @@
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::parts::table_numbers::INSTANCES;
-use crate::tables::Tables;
+use crate::parts::table_numbers::{INSTANCES, MIRRORED_INSTANCES};
+use crate::tables::{Table, Tables};
+
+/// The expected version by which a command means the [copy of a mirrored instance](super::mirrored_instances).
+pub(super) const OF_COPY: u64 = u64::MAX;
 
 /// Names one instance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -98,17 +101,26 @@ impl Command {
     /// Does what the command says.
     pub(super) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
         match self {
-            Command::Put { key, value } => write(tables, &key, value),
+            Command::PutIf {
+                key,
+                value,
+                expected: Some(OF_COPY),
+            } => write(tables, MIRRORED_INSTANCES, &key, value),
+            Command::DeleteIf {
+                key,
+                expected: OF_COPY,
+            } => remove(tables, MIRRORED_INSTANCES, &key),
+            Command::Put { key, value } => write(tables, INSTANCES, &key, value),
             Command::PutIf { key, value, expected } => match version_of(tables, &key) {
-                current if current == expected => write(tables, &key, value),
+                current if current == expected => write(tables, INSTANCES, &key, value),
                 current => Outcome::Conflict { current },
             },
             Command::Delete { key } => match version_of(tables, &key) {
-                Some(_) => remove(tables, &key),
+                Some(_) => remove(tables, INSTANCES, &key),
                 None => Outcome::Missing,
             },
             Command::DeleteIf { key, expected } => match version_of(tables, &key) {
-                Some(current) if current == expected => remove(tables, &key),
+                Some(current) if current == expected => remove(tables, INSTANCES, &key),
                 current => Outcome::Conflict { current },
             },
         }
@@ -129,16 +141,16 @@ impl Change {
     }
 }
 
-fn write(tables: &mut Tables<'_>, key: &Key, value: Vec<u8>) -> Outcome {
+fn write(tables: &mut Tables<'_>, table: Table, key: &Key, value: Vec<u8>) -> Outcome {
     let version = tables.version();
     if let Ok(row) = postcard::to_stdvec(&Versioned { version, value }) {
-        tables.put(INSTANCES, &row_key(key), row);
+        tables.put(table, &row_key(key), row);
     }
     Outcome::Written { version }
 }
 
-fn remove(tables: &mut Tables<'_>, key: &Key) -> Outcome {
-    tables.remove(INSTANCES, &row_key(key));
+fn remove(tables: &mut Tables<'_>, table: Table, key: &Key) -> Outcome {
+    tables.remove(table, &row_key(key));
     Outcome::Deleted
 }
 

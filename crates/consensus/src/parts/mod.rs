@@ -10,6 +10,7 @@ pub mod bridge_marks;
 pub mod configurations;
 pub mod fallbacks;
 pub mod instances;
+pub mod mirrored_instances;
 pub mod notices;
 pub mod proposals;
 pub mod rollouts;
@@ -189,6 +190,14 @@ impl Command {
         use configurations::Command as Plain;
         match self {
             Command::Instances(command) => match command {
+                instances::Command::PutIf {
+                    expected: Some(instances::OF_COPY),
+                    ..
+                }
+                | instances::Command::DeleteIf {
+                    expected: instances::OF_COPY,
+                    ..
+                } => mirrored_instances::LEVEL,
                 instances::Command::Put { .. }
                 | instances::Command::PutIf { .. }
                 | instances::Command::Delete { .. }

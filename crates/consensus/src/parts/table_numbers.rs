@@ -18,7 +18,7 @@ pub enum Part {
     Users,
     /// Webhooks and their queues.
     Webhooks,
-    /// The bridge to Nacos, and its marks.
+    /// The bridge to Nacos, its marks, and its copy of persistent instances.
     Bridge,
     /// Open proposals.
     Proposals,
@@ -83,6 +83,7 @@ tables! {
     SECRETS = 21, Part::Secrets, FeedMode::All;
     FALLBACKS = 22, Part::Fallbacks, FeedMode::All;
     SITES = 23, Part::Sites, FeedMode::All;
+    MIRRORED_INSTANCES = 24, Part::Bridge, FeedMode::Nothing;
 }
 
 impl Part {
