@@ -27,6 +27,11 @@ pub trait NacosBridge: Any + Send + Sync {
     /// For the problems of the overview. Asks nobody.
     fn health(&self) -> BridgeHealth;
 
+    /// The URLs of the nodes of Nacos; empty unless a bridge runs.
+    fn nacos_nodes(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// True while instances are mirrored.
     fn is_mirroring(&self) -> bool;
 

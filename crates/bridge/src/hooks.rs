@@ -54,6 +54,11 @@ impl NacosBridge for Attachment {
         }
     }
 
+    fn nacos_nodes(&self) -> Vec<String> {
+        let (_, bridge) = self.halves.bridging.present();
+        bridge.map(|bridge| bridge.source.nodes).unwrap_or_default()
+    }
+
     fn is_mirroring(&self) -> bool {
         self.halves.mirror.is_running()
     }

@@ -105,8 +105,8 @@ fn refuse_any(what: &str, items: &[impl Display]) -> Result<(), ApiError> {
     }
     let some = Vec::from_iter(items.iter().take(NAMED).map(ToString::to_string));
     Err(ApiError::conflict(format_args!(
-        "{what} ({} in all): {}. Use `rollcall bridge push` to write the state of Rollcall to Nacos, or add --overwrite to take \
-         that of Nacos",
+        "{what} ({} in all): {}. If Nacos has the newer state, as after a restore of Rollcall, add --overwrite to take \
+         it. If Rollcall has, write that to Nacos with `rollcall bridge push`",
         items.len(),
         some.join(", ")
     )))

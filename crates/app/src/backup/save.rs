@@ -30,6 +30,7 @@ use rollcall_wire::timestamp::timestamp;
 use smol_str::SmolStr;
 
 use crate::application::Application;
+use crate::bridge::NacosBridge;
 use crate::naming::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
@@ -184,7 +185,8 @@ impl Backup {
             app: app.clone(),
             _permit: permit,
             cluster_name: cluster_name.to_owned(),
-            writer: Writer::new(saved_users == SavedUsers::WithTimes),
+            writer: Writer::new(saved_users == SavedUsers::WithTimes)
+                .with_bridge(app.bridge().map(NacosBridge::nacos_nodes).unwrap_or_default()),
             contents: store.contents().await.map_err(BackupError::Store)?,
             rows: VecDeque::new(),
             saved_users,

@@ -107,10 +107,23 @@ pub(crate) async fn run(
     );
     let keys = missing_keys(client).await.unwrap_or_default();
     let sites = unknown_sites(client).await.unwrap_or_default();
+    let bridge = former_bridge(source.check.bridge_to()).unwrap_or_default();
     let effects = outside_effects::report(source.check.outside_effects(), arguments.disable_webhooks);
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{sites}{effects}"
+        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{sites}{bridge}{effects}"
     ))
+}
+
+/// Says that the backup is from the time of a bridge, which no restore starts.
+fn former_bridge(nodes: &[String]) -> Option<String> {
+    (!nodes.is_empty()).then(|| {
+        format!(
+            "warning: a bridge to Nacos ran at the time of the backup, and is not restored. If this cluster replaces that one and \
+             Nacos is still in use, run `rollcall bridge start {} --overwrite` with its login, before `rollcall config complete` \
+             and before anybody publishes here\n",
+            Printable(nodes.join(" "))
+        )
+    })
 }
 
 /// Names the encryption keys that the node lacks. An older release has no secrets, and `rollcall status` says the same.

@@ -37,6 +37,9 @@ struct Head {
     /// Only in a backup without hashes, of a cluster with webhooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     webhooks_left_out: Option<u64>,
+    /// The nodes of Nacos, while a bridge runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    bridge_to: Vec<String>,
 }
 
 /// The last line.
@@ -110,15 +113,22 @@ fn hex(hash: &Sha256) -> String {
 pub struct Writer {
     sum: Sum,
     has_times: bool,
+    bridge_to: Vec<String>,
 }
 
 impl Writer {
     /// Begins a backup whose accounts have their times, or lack them.
     pub fn new(has_times: bool) -> Self {
         Writer {
-            sum: Sum::default(),
             has_times,
+            ..Writer::default()
         }
+    }
+
+    /// Lets the first line say that a bridge to these nodes of Nacos runs.
+    #[must_use]
+    pub fn with_bridge(self, bridge_to: Vec<String>) -> Self {
+        Writer { bridge_to, ..self }
     }
 
     /// The first line. `time` is a text for people.
@@ -146,6 +156,7 @@ impl Writer {
             cluster: cluster.into(),
             machine_tokens_left_out: n_machine_tokens,
             webhooks_left_out: Some(n_webhooks).filter(|n| *n > 0),
+            bridge_to: self.bridge_to.clone(),
         };
         self.add(&mut out, &head);
         out
@@ -188,6 +199,7 @@ pub struct Check {
     left_out: LeftOut,
     outside_effects: OutsideEffects,
     has_access: bool,
+    bridge_to: Vec<String>,
 }
 
 impl Check {
@@ -244,6 +256,11 @@ impl Check {
         self.has_access
     }
 
+    /// The nodes of the Nacos to which a bridge ran at the time of the backup; empty if none did.
+    pub fn bridge_to(&self) -> &[String] {
+        &self.bridge_to
+    }
+
     /// What the backup lacks, as far as it is read.
     pub fn left_out(&self) -> &LeftOut {
         &self.left_out
@@ -286,6 +303,7 @@ impl Check {
         let head: Head = serde_json::from_slice(line).map_err(|_| Fault::Other)?;
         self.left_out.n_machine_tokens = head.machine_tokens_left_out;
         self.left_out.n_webhooks = head.webhooks_left_out.unwrap_or_default();
+        self.bridge_to = head.bridge_to;
         match head.version {
             _ if head.format != FORMAT => Err(Fault::Other),
             0 => Err(Fault::Other),
