@@ -53,7 +53,7 @@ async fn a_drain_moves_the_callers_of_both_sites_and_names_what_stays() -> Resul
         site.lists_now("orders", &[AT_EAST]).await?;
         site.lists_now("db", &[&database.address]).await?;
     }
-    west.lists_now("zoned", &[AT_WEST]).await?;
+    west.lists_now("zoned", &[AT_EAST, AT_WEST]).await?;
     east.lists_now("zoned", &[AT_EAST, AT_WEST]).await?;
 
     west.shell.shows(UNDO, &["ended the drain of prod"]).await?;

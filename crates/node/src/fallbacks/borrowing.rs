@@ -110,9 +110,13 @@ impl Borrowing {
             .flatten()
             .any(|list| list.is_remote() && choice.borrows_from(list));
         let has_failed_over = crosses && !is_drained && usable(own).next().is_none();
+        let shape = (
+            choice.remaining.is_some(),
+            choice.is_split.then_some(&choice.unserved),
+        );
         Borrowing {
             version: version_of(rule, own, &quarantines, drained, inputs),
-            list_version: version_of(rule, own, &quarantines, choice.remaining.is_some(), choices)
+            list_version: version_of(rule, own, &quarantines, shape, choices)
                 | if has_failed_over { FAILED_OVER } else { 0 },
             rule: rule.clone(),
             borrowed: choice.borrowed,
@@ -124,12 +128,12 @@ impl Borrowing {
         }
     }
 
-    /// True when a drain has moved the callers from the own instances to another site.
+    /// True when a drain has moved all callers from the own instances to another site.
     pub fn has_moved(&self) -> bool {
-        self.remaining.is_some()
+        self.remaining.is_some() && self.unserved.is_empty()
     }
 
-    /// The clusters that a drain would empty, and because of which it does not apply to this service.
+    /// The clusters that a drain would empty, and whose callers it therefore does not move.
     pub fn unserved_clusters(&self) -> &[SmolStr] {
         &self.unserved
     }

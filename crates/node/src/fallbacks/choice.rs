@@ -26,8 +26,10 @@ pub(super) struct Choice {
     pub(super) remaining: Option<Vec<Arc<Instance>>>,
     pub(super) borrowed: Vec<(ServiceKey, Vec<Arc<Instance>>)>,
     pub(super) protection: Option<f64>,
-    /// The clusters that a drain would empty, and because of which it does not apply.
+    /// The clusters that a drain would empty, and whose callers it therefore does not move.
     pub(super) unserved: Vec<SmolStr>,
+    /// True when the callers of the other clusters have moved all the same.
+    pub(super) is_split: bool,
 }
 
 /// What one source lends to callers that would have nothing to call.
@@ -52,7 +54,8 @@ impl Borrower<'_> {
         choice
     }
 
-    /// Leaves out all drained instances, or else those of other sites, unless a cluster would lose its last instance.
+    /// Leaves out all drained instances, or else those of other sites, unless a cluster would lose its last instance. If
+    /// neither list has all clusters, the drained instances serve only those that the other one lacks.
     pub(super) fn choose_around(&self, drained: &DrainedNamespaces, sources: &[SourceList]) -> Choice {
         let is_drained = |view: &ServiceView| drained.contains_key(view.service().namespace());
         let keeps_own = !is_drained(self.own);
@@ -75,10 +78,42 @@ impl Borrower<'_> {
             .iter()
             .filter(|list| !list.is_remote() || !is_drained(&list.view));
         let near = self.top_up(true, &mut near.cloned());
-        let suffices = needed.is_subset(&self.clusters(&near));
+        let staying = if needed.is_subset(&self.clusters(&near)) {
+            near
+        } else {
+            ordinary
+        };
+        if self.clusters(&moved).is_subset(&self.clusters(&staying)) {
+            return Choice { unserved, ..staying };
+        }
+        self.split(moved, &staying, unserved)
+    }
+
+    /// Adds to `moved` what callers get of `staying` in the `unserved` clusters.
+    fn split(&self, mut moved: Choice, staying: &Choice, unserved: Vec<SmolStr>) -> Choice {
+        // The new list has no protection threshold that would show them as healthy.
+        let kept = |instances: &mut dyn Iterator<Item = &Arc<Instance>>| {
+            let kept = instances.filter(|it| unserved.contains(&it.cluster));
+            Vec::from_iter(kept.map(|it| {
+                Arc::new(Instance {
+                    healthy: true,
+                    ..Instance::clone(it)
+                })
+            }))
+        };
+        if let Some(remaining) = &mut moved.remaining {
+            remaining.extend(kept(&mut self.called_own(staying).into_iter()));
+        }
+        for (source, instances) in &staying.borrowed {
+            let added = kept(&mut instances.iter());
+            moved
+                .borrowed
+                .extend((!added.is_empty()).then(|| (source.clone(), added)));
+        }
         Choice {
             unserved,
-            ..if suffices { near } else { ordinary }
+            is_split: true,
+            ..moved
         }
     }
 
@@ -168,8 +203,22 @@ impl Borrower<'_> {
     }
 
     fn clusters(&self, choice: &Choice) -> BTreeSet<SmolStr> {
-        let listed = own_part(self.own, choice.remaining.as_deref()).chain(choice.lent());
+        let listed = self.called_own(choice).into_iter().chain(choice.lent());
         listed.map(|it| it.cluster.clone()).collect()
+    }
+
+    /// The own instances that some caller gets. The protection threshold applies to the own list, after the filter of a caller.
+    fn called_own<'a>(&'a self, choice: &'a Choice) -> Vec<&'a Arc<Instance>> {
+        let mut called = Vec::from_iter(own_part(self.own, choice.remaining.as_deref()));
+        if choice.borrowed.is_empty() && choice.remaining.is_none() && self.own.protection().is_some() {
+            let mut unserved = BTreeSet::from_iter(self.own.instances().map(|it| &it.cluster));
+            called.iter().for_each(|it| _ = unserved.remove(&it.cluster));
+            for cluster in unserved {
+                let of_cluster = self.own.instances().filter(move |it| it.cluster == *cluster);
+                called.extend(Selection::default().called(of_cluster, self.own.protection()));
+            }
+        }
+        called
     }
 }
 

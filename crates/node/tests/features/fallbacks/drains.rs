@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rollcall_core::Freshness::{Current, Stale};
 use rollcall_core::RemoteNamespace;
+use rollcall_core::registry::{Record, RecordKey, ServiceSettings};
 
 use super::cold_start::started;
 use super::sites::{WEST, failed_over, list, west_before};
@@ -94,6 +95,70 @@ fn a_service_stays_whole_until_the_other_site_serves_each_of_its_clusters() {
     world.receive(WEST, vec![both], Current);
     assert_eq!(world.listed("prod"), [1, 2]);
     world.quarantine(&orders("prod"), 2);
+    assert_eq!(world.listed("prod"), [8, 9]);
+}
+
+fn in_cluster(cluster: &str, port: u16) -> Instance {
+    Instance {
+        cluster: cluster.into(),
+        ..Instance::at(IP, port)
+    }
+}
+
+#[test]
+fn a_cluster_that_only_the_drained_site_has_takes_no_other_cluster_back() {
+    let mut world = failed_over(1);
+    world.drain(Some(99));
+    world.pushes();
+    world.register(&orders("prod"), vec![in_cluster("gpu", 9)]);
+    assert_eq!(world.pushed_ports(), [[1, 2, 9]]);
+    assert!(
+        !world
+            .alone
+            .node
+            .fallbacks
+            .borrowing(&orders("prod"))
+            .unwrap()
+            .has_moved()
+    );
+    world.west_becomes(Stale);
+    assert_eq!(world.pushed_ports(), [[9]]);
+}
+
+#[test]
+fn a_drained_source_lends_only_the_clusters_that_the_next_one_lacks() {
+    let world = west_before("prod@north");
+    let mut remote = list(&[]);
+    remote.instances.push(Arc::new(in_cluster("gpu", 2)));
+    world.receive(WEST, vec![remote], Current);
+    world.receive("prod@north", vec![list(&[5])], Current);
+    world.mark_west(true);
+    assert_eq!(world.listed("prod"), [2, 5]);
+}
+
+#[test]
+fn a_cluster_that_only_the_protection_threshold_lists_is_not_emptied() {
+    let world = failed_over(1);
+    let sick = Instance {
+        healthy: false,
+        ..in_cluster("gpu", 9)
+    };
+    world.register(&orders("prod"), vec![Instance::at(IP, 8), sick]);
+    let settings = ServiceSettings {
+        protect_threshold: 0.1,
+        metadata: Default::default(),
+        selector: "".into(),
+        is_ephemeral: true,
+    };
+    let (key, record) = (
+        RecordKey::Service(orders("prod")),
+        Record::Service(settings.into()),
+    );
+    world
+        .alone
+        .call(|node, turn| node.records.set(&key, Some(record), turn))
+        .unwrap();
+    world.drain(Some(99));
     assert_eq!(world.listed("prod"), [8, 9]);
 }
 
