@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::{ArcSwap, Guard};
-use rollcall_core::registry::{ClusterSettings, Record, RecordKey};
-use rollcall_core::{Metadata, Millis, Registry, ServiceKey};
+use rollcall_core::registry::{ClusterSettings, Record, RecordKey, RowOp};
+use rollcall_core::{Metadata, Millis, Registry, ServiceKey, Stamp};
 use smol_str::{SmolStr, ToSmolStr, format_smolstr};
 
 use crate::operators::services_and_namespaces::NOTES_GROUP;
@@ -29,6 +29,7 @@ pub(super) struct Drains {
 struct StoredDrain {
     namespace: SmolStr,
     until: Millis,
+    stamp: Stamp,
 }
 
 impl Drains {
@@ -74,13 +75,25 @@ impl Drains {
             .stored(registry)
             .filter(|drain| may_remove && has_ended(drain))
         {
-            self.store(registry, &ended.namespace, None, turn);
+            self.expire(registry, &ended, turn);
         }
         self.update(|drained| {
             drained.retain(|_, until| until.is_none());
             let running = self.stored(registry).filter(|drain| !has_ended(drain));
             drained.extend(running.map(|drain| (drain.namespace, Some(drain.until))));
         })
+    }
+
+    /// Removes a record with a stamp just above its own, so that a prolongation wins which this member has missed. Each member does
+    /// the same.
+    fn expire(&self, registry: &Registry, ended: &StoredDrain, turn: &mut Turn<'_>) {
+        let time = ended.stamp.time.saturating_add(1);
+        registry.apply_record(
+            &self.key(&ended.namespace),
+            None,
+            Stamp { time, ..ended.stamp },
+            turn,
+        );
     }
 
     /// Notes the mark of a qualified namespace. Returns true when it has changed.
@@ -111,7 +124,12 @@ impl Drains {
             .into_iter()
             .filter_map(|name| {
                 let key = RecordKey::Cluster(self.carrier.clone(), name);
-                let Record::Cluster(settings) = registry.record(&key)? else {
+                let RowOp::Record {
+                    stamp,
+                    record: Some(Record::Cluster(settings)),
+                    ..
+                } = registry.record_op(&key)?
+                else {
                     return None;
                 };
                 Some(StoredDrain {
@@ -121,6 +139,7 @@ impl Drains {
                         .filter(|id| self.key(id) == key)?
                         .into(),
                     until: Millis(settings.metadata.get("until")?.parse().ok()?),
+                    stamp,
                 })
             })
     }

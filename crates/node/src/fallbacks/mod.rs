@@ -168,7 +168,7 @@ impl Fallbacks {
 
     /// Applies the records of drains, and their ends. Returns true when lists may have changed.
     pub(crate) fn follow_drains(&self, turn: &mut Turn<'_>) -> bool {
-        // A node that is behind may have missed a prolongation, which its removal would undo.
+        // A node that starts or is cut off has no member to show it that its clock is wrong.
         let engine = &self.context.engine;
         let is_current = engine.stage(turn.now) == Stage::Serving && engine.is_confirmed();
         self.drains.follow(&self.context.registry, is_current, turn)

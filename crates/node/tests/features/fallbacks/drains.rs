@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use rollcall_core::Freshness::{Current, Stale};
-use rollcall_core::RemoteNamespace;
 use rollcall_core::registry::{Record, RecordKey, ServiceSettings};
+use rollcall_core::{Metadata, RemoteNamespace};
 
 use super::cold_start::started;
 use super::sites::{WEST, failed_over, list, west_before};
@@ -58,6 +58,34 @@ fn a_prolonged_drain_ends_at_its_new_time_and_leaves_no_record() {
     }
     assert_eq!([world.pushed_ports(), world.pushed_ports()].concat(), [[9]]);
     assert!(world.alone.node.registry().all_records().is_empty());
+}
+
+#[test]
+fn a_prolongation_that_arrives_after_the_former_end_holds() {
+    let mut world = failed_over(1);
+    world.publish("prod", &[9]);
+    world.drain(Some(2));
+    let registry = world.alone.node.registry();
+    let (key, record) = registry.all_records().into_iter().next().unwrap();
+    let mut stamp = registry.record_op(&key).unwrap().version().unwrap();
+    for _ in 0..4 {
+        world.pushes();
+    }
+    assert_eq!(world.listed("prod"), [9]);
+
+    // Another member has written this just after the first command.
+    stamp.time += 2;
+    let Record::Cluster(mut settings) = record else {
+        panic!("{record:?}");
+    };
+    let later = Metadata::from_pairs([("until".into(), u64::from(u32::MAX).pow(2).to_string().into())]);
+    Arc::make_mut(&mut settings).metadata = settings.metadata.overlaid(&later);
+    let prolonged = Some(Record::Cluster(settings));
+    world
+        .alone
+        .call(|node, turn| node.registry().apply_record(&key, prolonged, stamp, turn));
+    world.pushes();
+    assert_eq!(world.listed("prod"), [1, 2]);
 }
 
 #[test]
