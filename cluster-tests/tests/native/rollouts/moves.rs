@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use cluster_tests::command_line::rollcall;
 use cluster_tests::configuration_listener::ConfigurationListener;
 use cluster_tests::{Cluster, Node, eventually};
 use futures_util::future::try_join_all;
@@ -13,16 +14,28 @@ use super::application::Application;
 use super::{NAME, PATIENCE, is_moving, nodes, start, stops_as, until};
 use crate::api::Api;
 
-/// Pauses a node, and then rolls out a content that crashes each of six listeners a second after its fetch.
-async fn crashes_after_a_pause(n_at_address: usize, has_supervisor: bool) -> Result<()> {
-    let (cluster, api) = nodes(Cluster::builder(1)).await?;
+/// Why a node takes the end of a listener for a move.
+#[derive(Clone, Copy, PartialEq)]
+enum Doubt {
+    Pause,
+    /// It asks its clients to move, and they ignore that, as Python does.
+    Drain,
+}
+
+/// Gives a node that doubt, and then rolls out a content that crashes each of six listeners a second after its fetch.
+async fn crashes_after(doubt: Doubt, n_at_address: usize, has_supervisor: bool) -> Result<()> {
+    let (cluster, api) = nodes(Cluster::builder(if doubt == Doubt::Drain { 2 } else { 1 })).await?;
     let node = cluster.node(0);
     let mut ips = Vec::from_iter((0..6).map(|n| format!("127.0.100.{}", 1 + n / n_at_address)));
     let mut running = try_join_all(ips.iter().map(|ip| Application::at(node, ip, 1))).await?;
-    node.freeze();
-    sleep(Duration::from_millis(3_500)).await;
-    node.thaw();
-    cluster.ready().await;
+    if doubt == Doubt::Pause {
+        node.freeze();
+        sleep(Duration::from_millis(3_500)).await;
+        node.thaw();
+        cluster.ready().await;
+    } else {
+        rollcall(node, &["drain", "--wait", "0s"]).await?;
+    }
     start(&api, "bad", json!({})).await?;
     let crashing = async {
         for _ in 0..=usize::from(has_supervisor) {
@@ -31,6 +44,8 @@ async fn crashes_after_a_pause(n_at_address: usize, has_supervisor: bool) -> Res
             drop(running.remove(victim));
             let ip = ips.remove(victim);
             if has_supervisor {
+                // A drained node takes no new client.
+                let node = cluster.node(usize::from(doubt == Doubt::Drain));
                 running.push(Application::at(node, &ip, 1).await?);
                 ips.push(ip);
             }
@@ -41,8 +56,10 @@ async fn crashes_after_a_pause(n_at_address: usize, has_supervisor: bool) -> Res
         victim = crashing => anyhow::bail!("the content has reached a process too many: {victim:?}"),
         stopped = until(&api, |rollout| !is_moving(rollout)) => stopped,
     };
+    // The replacement may be the restarted process, whose node has no doubt.
+    let cause = &stopped["finding"]["cause"];
     ensure!(
-        stopped["step"] == 1 && stopped["finding"]["cause"] == "absent",
+        stopped["step"] == 1 && (cause == "absent" || (doubt == Doubt::Drain && cause == "listenerEnded")),
         "{stopped}"
     );
     try_join_all(running.iter().map(|one| one.gets("old"))).await?;
@@ -51,17 +68,22 @@ async fn crashes_after_a_pause(n_at_address: usize, has_supervisor: bool) -> Res
 
 #[tokio::test]
 async fn after_a_pause_of_the_node_one_process_crashes() -> Result<()> {
-    crashes_after_a_pause(2, false).await
+    crashes_after(Doubt::Pause, 2, false).await
 }
 
 #[tokio::test]
 async fn with_a_supervisor_one_more_connection_crashes() -> Result<()> {
-    crashes_after_a_pause(2, true).await
+    crashes_after(Doubt::Pause, 2, true).await
 }
 
 #[tokio::test]
 async fn with_a_supervisor_an_address_crashes_at_most_once_more() -> Result<()> {
-    crashes_after_a_pause(1, true).await
+    crashes_after(Doubt::Pause, 1, true).await
+}
+
+#[tokio::test]
+async fn after_an_ignored_request_to_move_at_most_two_connections_crash() -> Result<()> {
+    crashes_after(Doubt::Drain, 6, true).await
 }
 
 /// The node of the one listener that has the content.

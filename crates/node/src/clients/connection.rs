@@ -80,7 +80,8 @@ pub(crate) struct Connection {
     is_silent: AtomicBool,
     /// The number of silent connections of the node.
     n_silent: Arc<AtomicUsize>,
-    asked_to_move: Mutex<Option<Millis>>,
+    /// The first and the last of the requests to move that have followed each other.
+    asked_to_move: Mutex<Option<(Millis, Millis)>>,
     /// Time when the client first registered a row of its former connection.
     returned: OnceLock<Millis>,
     /// The last identity of each account that has sent requests. The newest one is at the end.
@@ -186,18 +187,24 @@ impl Connection {
 
     /// Notes that the client is asked to go to another member.
     pub(crate) fn ask_to_move(&self, now: Millis) {
-        *self.asked_to_move.lock() = Some(now);
+        let first = self.moving_since(now).unwrap_or(now);
+        *self.asked_to_move.lock() = Some((first, now));
     }
 
     /// Time of the last request to go to another member, if there was any.
     pub(crate) fn asked_to_move(&self) -> Option<Millis> {
-        *self.asked_to_move.lock()
+        self.asked_to_move.lock().map(|(_, last)| last)
+    }
+
+    /// While [`Connection::is_moving`]: the first of the requests that have followed each other. A drain repeats its request.
+    pub(crate) fn moving_since(&self, now: Millis) -> Option<Millis> {
+        let (first, last) = (*self.asked_to_move.lock())?;
+        (now.since(last) <= MOVE_WINDOW).then_some(first)
     }
 
     /// True when the client was asked to go to another member a short time ago.
     pub(crate) fn is_moving(&self, now: Millis) -> bool {
-        self.asked_to_move()
-            .is_some_and(|asked| now.since(asked) <= MOVE_WINDOW)
+        self.moving_since(now).is_some()
     }
 
     /// True when the client may be moved only to even out the load. Some would miss changed configurations for minutes.

@@ -28,9 +28,10 @@ impl Configurations {
 
     /// Forgets a connection that has ended.
     pub(crate) fn connection_ended(&self, connection: &Connection, cause: Cause, now: Now) {
-        let is_own_end = matches!(cause, Cause::ConnectionClosed | Cause::ConnectionSilent)
-            && !connection.is_moving(now.mono);
+        let is_own_end = matches!(cause, Cause::ConnectionClosed | Cause::ConnectionSilent);
+        let asked = connection.moving_since(now.mono);
         let act = self.meaning_of_close(now).filter(|_| is_own_end);
+        let act = act.map(|act| asked.map_or(act, Act::EndAfterRequest));
         let mut state = self.state.lock();
         if let Some(act) = act {
             trace_end(&mut state, act, connection, &|_| true, now);

@@ -11,6 +11,8 @@ use crate::configurations::listener::Md5;
 
 /// Largest number of traces of each [`Act`] that are kept for one rollout. The oldest go first.
 const MAX_KEPT: usize = 20_000;
+/// Time in which a client that follows a request to move has left.
+const MOVE_TIME: Millis = Millis::secs(5);
 
 /// What a client has done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +30,9 @@ pub(super) enum Act {
     End,
     /// It has left unasked while the node was unresponsive. It has probably gone to another node, but may have ended.
     SupposedMove,
+    /// It has left after it was asked to move at this time. Some clients ignore the request, and may have ended. So it is a
+    /// supposed move if the client has fetched the content since then, or has taken long. Otherwise it leaves no trace.
+    EndAfterRequest(Millis),
 }
 
 /// One act of a client.
@@ -74,6 +79,11 @@ struct Log {
 }
 
 impl Log {
+    fn has_fetched_since(&self, channel: Channel, time: Millis) -> bool {
+        let mut recent = self.fetches.iter().rev().take_while(|fetch| fetch.time >= time);
+        recent.any(|fetch| fetch.channel == channel)
+    }
+
     fn is_after(&self, cursor: TraceCursor, trace: &Trace) -> bool {
         cursor.began != self.head.began || trace.number > cursor.number
     }
@@ -119,7 +129,12 @@ impl Traces {
             let (kept, kind) = match act {
                 Act::Fetch => (&mut log.fetches, TraceKind::Fetched),
                 Act::End => (&mut log.ends, TraceKind::Ended),
-                Act::SupposedMove => (&mut log.supposed_moves, TraceKind::Ended),
+                Act::EndAfterRequest(asked)
+                    if now.mono.since(asked) <= MOVE_TIME && !log.has_fetched_since(channel, asked) =>
+                {
+                    continue;
+                }
+                Act::SupposedMove | Act::EndAfterRequest(_) => (&mut log.supposed_moves, TraceKind::Ended),
             };
             if kept.len() == MAX_KEPT {
                 kept.pop_front();
