@@ -6,6 +6,7 @@ use std::sync::Arc;
 use fastrand::Rng;
 use hickory_proto::op::ResponseCode;
 use hickory_proto::rr::{DNSClass, RecordType};
+use rollcall_core::registry::Kind;
 use rollcall_core::registry::Service;
 use rollcall_core::{Limit, Metrics, Now, ServiceKey, ServiceView};
 use rollcall_node::rights::Identity;
@@ -250,11 +251,11 @@ impl Responder {
         match (name, service) {
             (AskedName::Service { cluster, records, .. }, Some(service)) => {
                 let view = match service {
-                    Found::Plain(service) => service.shown(),
-                    Found::MayBorrow(key) => match self.node.lists.serve(&key, now) {
-                        Ok(answer) => answer.view,
-                        Err(_) => return ResponseCode::ServFail,
-                    },
+                    Found::Plain(service) => Some(service.shown()),
+                    Found::MayBorrow(key) => self.node.lists.serve(&key, now).ok().map(|it| it.view),
+                };
+                let Some(view) = view.filter(|view| !self.may_be_outdated(view)) else {
+                    return ResponseCode::ServFail;
                 };
                 let is_any = asked_type == RecordType::ANY;
                 for kind in kinds(asked_type, records) {
@@ -304,6 +305,13 @@ impl Responder {
             (AskedName::Impossible, _) => return ResponseCode::NXDomain,
         }
         ResponseCode::NoError
+    }
+
+    /// True for a list of persistent instances while other members have a newer store. Resolvers then ask one of those.
+    fn may_be_outdated(&self, view: &ServiceView) -> bool {
+        self.node.store_lag.is_behind_majority()
+            && (self.node.registry().kind_of(view.service()) == Some(Kind::Persistent)
+                || view.instances().any(|instance| instance.is_persistent))
     }
 
     /// True when a name that queries may read ends with these labels, which stand for no service.

@@ -1,5 +1,7 @@
 //! The DNS port of real nodes, with a client in Rust and with the programs of Debian. `crates/dns` tests the content of responses.
 
+#[cfg(feature = "full")]
+mod behind;
 mod fallbacks;
 #[cfg(feature = "all")]
 mod instance_names;

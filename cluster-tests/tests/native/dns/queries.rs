@@ -32,7 +32,17 @@ async fn over_tcp(server: SocketAddr, query: &[u8]) -> Result<Vec<u8>> {
 
 /// Waits until UDP and TCP give this code and these addresses.
 pub(crate) async fn resolves(server: SocketAddr, name: &str, code: ResponseCode, addresses: &[&str]) {
-    eventually(name, SOON, || async {
+    resolves_within(SOON, server, name, code, addresses).await;
+}
+
+pub(crate) async fn resolves_within(
+    limit: std::time::Duration,
+    server: SocketAddr,
+    name: &str,
+    code: ResponseCode,
+    addresses: &[&str],
+) {
+    eventually(name, limit, || async {
         let mut query = Message::new(7, MessageType::Query, OpCode::Query);
         query.add_query(Query::query(Name::from_ascii(name)?, RecordType::A));
         let query = query.to_vec()?;

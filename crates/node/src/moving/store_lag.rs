@@ -4,6 +4,7 @@
 //! a lone survivor keeps its clients, and so do members that are all slow.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now};
@@ -29,6 +30,7 @@ pub struct StoreLag {
     connections: Arc<Connections>,
     requests: Arc<MoveRequests>,
     lag: Mutex<Option<Lag>>,
+    is_behind_majority: AtomicBool,
     moved: Count,
 }
 
@@ -49,6 +51,7 @@ impl StoreLag {
             connections: connections.clone(),
             requests: requests.clone(),
             lag: Mutex::default(),
+            is_behind_majority: AtomicBool::new(false),
             moved: Count::default(),
         }
     }
@@ -60,6 +63,12 @@ impl StoreLag {
             next_step: now.mono,
             evacuation: None,
         });
+        self.is_behind_majority.store(false, Ordering::Relaxed);
+    }
+
+    /// True while this member has been behind for some seconds, and knows that most members are well. They have the newer data.
+    pub fn is_behind_majority(&self) -> bool {
+        self.is_behind_majority.load(Ordering::Relaxed)
     }
 
     fn send_some_away(&self, lag: &mut Lag, turn: &mut Turn<'_>) {
@@ -67,6 +76,7 @@ impl StoreLag {
         let well = members.iter().filter(|member| member.is_well());
         let mut targets: Vec<_> = well.map(|member| &member.address).collect();
         let are_most = targets.len() * 2 > self.context.engine.list().len();
+        self.is_behind_majority.store(are_most, Ordering::Relaxed);
         targets.retain(|address| !self.requests.is_drained(address));
         if !are_most || targets.is_empty() {
             return;
@@ -92,6 +102,7 @@ impl Component for StoreLag {
         if !engine.is_ready() {
             // A member that starts is expected to be behind.
             lag.since = now;
+            self.is_behind_majority.store(false, Ordering::Relaxed);
         }
         let lasted = now.since(lag.since);
         engine.note_store_behind(lasted >= IMPAIRED_AFTER);
