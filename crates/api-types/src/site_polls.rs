@@ -18,12 +18,15 @@ pub const ACCEPT_UNREADY: &str = "rollcall-accept-unready";
 pub const ACCEPT_DRAINED: &str = "rollcall-accept-drained";
 /// The header of a response whose namespace is drained.
 pub const DRAINED: &str = "rollcall-drained";
+/// The header of a response whose sender has no majority of its members. Readers prefer a URL that has one.
+pub const NO_MAJORITY: &str = "rollcall-no-majority";
 
 crate::endpoints! {
     /// Gives another site the lists of a namespace that differ from those that it has. Changes nothing.
     ///
     /// It has the services that the caller may read, without borrowed instances. `Accept-Encoding: gzip` is honoured. The
     /// response for a drained namespace has the header `Rollcall-Drained`; readers that heed it send `Rollcall-Accept-Drained`.
+    /// That of a node which finds at least half of its members down has `Rollcall-No-Majority`.
     PollLists: POST "lists" (ListsQuery, Json<ListsRequest>) -> Json<ListsResponse>;
 }
 

@@ -3,6 +3,8 @@
 //! Lists are current only if a node of the known cluster vouches for them. Once they are stale, those of an unready node are
 //! better than older ones, but they stay stale and empty nothing.
 //!
+//! A node without a majority may be the last survivor, or cut off. Its lists are current only while no other URL gives any.
+//!
 //! Buckets are staged until a response comes without `more`, so a failure changes no list. They outlast the failure, so a
 //! bad link still makes progress: the next poll compares them like all others. All times are monotonic.
 
@@ -20,6 +22,8 @@ use crate::schedule::{POLL_TIMEOUT, Schedule};
 
 /// Age at which lists become stale. The alert `RollcallSiteUnreachable` has the same.
 pub const STALE_AFTER: Millis = Millis::secs(15);
+/// Time for which only a node with a majority counts, after one has. A load balancer gets several tries in it.
+const MAJORITY_TIMEOUT: Millis = Millis::secs(5);
 /// Age at which lists become missing.
 const MISSING_AFTER: Millis = Millis::secs(24 * 3600);
 /// The error for a cluster that is not believed yet.
@@ -68,6 +72,10 @@ pub struct Reader {
     last_lent: Option<Millis>,
     is_production: Option<bool>,
     is_drained: bool,
+    /// True when the sender of the last accepted response had no majority.
+    reads_minority: bool,
+    /// When a node with a majority has last vouched for the lists.
+    last_majority: Option<Millis>,
 }
 
 impl Reader {
@@ -158,7 +166,12 @@ impl Reader {
             PollOutcome::Success(_) => {
                 self.last_success = Some(LastSuccess::Polled { at: now });
                 self.last_lent = None;
-                self.schedule.succeeded(now);
+                if self.reads_minority {
+                    self.schedule.lent(now);
+                } else {
+                    self.last_majority = Some(now);
+                    self.schedule.succeeded(now);
+                }
             }
             PollOutcome::Failure(error) => self.schedule.failed(error, now),
         }
@@ -180,6 +193,13 @@ impl Reader {
         if let Some(doubt) = self.doubt.filter(|_| !self.accepts_unready(now)) {
             return Err(PollError::Unready(doubt));
         }
+        let awaits_majority = self
+            .last_majority
+            .is_some_and(|at| now.since(at) < MAJORITY_TIMEOUT);
+        if self.doubt.is_none() && response.lacks_majority && (awaits_majority || !self.schedule.may_lend()) {
+            return Err(PollError::Unready(ListsUnready::Unconfirmed));
+        }
+        self.reads_minority = response.lacks_majority;
         let buckets = response.buckets.map_err(PollError::Unready)?;
         let next = buckets.iter().map(|bucket| bucket.index + 1).max().unwrap_or(0);
         if response.has_more && (next <= self.next_bucket || next == N_BUCKETS) {
@@ -309,6 +329,11 @@ impl Reader {
         self.is_drained
     }
 
+    /// True when the last lists have come from a node without a majority. The next poll should look for another one.
+    pub fn reads_minority(&self) -> bool {
+        self.reads_minority
+    }
+
     /// The buckets of the last success.
     pub fn buckets(&self) -> Vec<Arc<Bucket>> {
         self.held.values().cloned().collect()
@@ -368,6 +393,7 @@ mod tests {
             cluster_id: None,
             is_production: false,
             is_drained: false,
+            lacks_majority: false,
             unready: None,
             buckets: Ok(vec![bucket]),
             has_more,
@@ -382,6 +408,40 @@ mod tests {
             reader.on_response(Err(PollError::ThisCluster), 0, Millis(5));
             assert_eq!((reader.url(), reader.due(), reader.has_polled()), expected);
         }
+    }
+
+    /// Polls for half a minute. `lacks_majority` says it for each URL, or `None` if it is down. Returns the URLs that gave lists.
+    fn used_urls(reader: &mut Reader, lacks_majority: [Option<bool>; 3]) -> Vec<usize> {
+        let (end, mut used) = (reader.due() + Millis::secs(30), Vec::new());
+        while reader.due() < end {
+            let (url, now) = (reader.url(), reader.due());
+            let response = match lacks_majority[url] {
+                Some(lacks) => page(1, false).map(|page| page.with_minority_mark(lacks)),
+                None => Err(PollError::Unavailable(502)),
+            };
+            if let PollOutcome::Success(_) = reader.on_response(response, 999, now) {
+                used.push(url);
+            }
+            assert_eq!(reader.freshness(now), Freshness::Current);
+        }
+        used.dedup();
+        used
+    }
+
+    #[test]
+    fn a_node_without_a_majority_counts_only_while_no_other_answers() {
+        let mut reader = Reader::default();
+        reader.start(3, Millis(0));
+        assert_eq!(used_urls(&mut reader, [Some(false); 3]), [0]);
+        assert_eq!(
+            used_urls(&mut reader, [Some(true), Some(false), Some(false)]),
+            [1]
+        );
+        assert_eq!(used_urls(&mut reader, [Some(true), None, None]), [0]);
+        assert_eq!(
+            used_urls(&mut reader, [Some(true), None, Some(false)]).last(),
+            Some(&2)
+        );
     }
 
     #[test]
@@ -424,6 +484,7 @@ mod tests {
                 cluster_id: None,
                 is_production,
                 is_drained: false,
+                lacks_majority: false,
                 unready: Some(reason),
                 buckets: Err(reason),
                 has_more: false,

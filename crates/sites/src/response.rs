@@ -30,6 +30,7 @@ pub struct Response {
     pub cluster_id: Option<String>,
     pub(crate) is_production: bool,
     pub(crate) is_drained: bool,
+    pub(crate) lacks_majority: bool,
     /// Why the sender cannot vouch for its lists.
     pub(crate) unready: Option<ListsUnready>,
     /// The error repeats `unready`.
@@ -74,6 +75,7 @@ impl Response {
             cluster_id: response.node.is_none().then_some(response.cluster_id),
             is_production: response.production,
             is_drained: false,
+            lacks_majority: false,
             unready: response.unready,
             buckets,
             has_more: response.more,
@@ -84,6 +86,15 @@ impl Response {
     #[must_use]
     pub fn with_drain_mark(self, is_drained: bool) -> Self {
         Response { is_drained, ..self }
+    }
+
+    /// The same response with what its headers say of the sender's majority.
+    #[must_use]
+    pub fn with_minority_mark(self, lacks_majority: bool) -> Self {
+        Response {
+            lacks_majority,
+            ..self
+        }
     }
 }
 

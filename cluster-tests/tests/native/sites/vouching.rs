@@ -17,9 +17,12 @@ use crate::webhooks::receiver::Receiver;
 
 #[cfg(feature = "full")]
 #[tokio::test]
-async fn dead_instances_of_a_disk_snapshot_never_top_up_live_ones() -> Result<()> {
+async fn dead_instances_of_a_disk_snapshot_never_top_up_live_ones_also_under_a_guard() -> Result<()> {
     let pair = Pair::of(quick(1), with_grace(Cluster::builder(1), "10s")).await?;
     let Pair { east, west, .. } = &pair;
+    west.api()
+        .put("guard?namespace=prod", json!({"keepFor": "60s"}))
+        .await?;
     let provider = west.node().client().await?;
     provider.register(&service("cart"), &instance(AT_WEST)?).await?;
     east.register("cart", AT_EAST).await?;
@@ -173,5 +176,25 @@ async fn an_address_that_fails_the_local_health_check_is_not_borrowed() -> Resul
     west.respond(valid(&one_service("db", &[shared, polled_instance(80)])));
     east.persist(0, Method::POST, "db", &address.to_string()).await?;
     east.lists("db", &[AT_WEST]).await;
+    Ok(())
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_node_whose_members_refuse_it_gives_way_to_the_majority() -> Result<()> {
+    let east = Site::start(quick(1)).await?;
+    let west = Site::start(quick(3).proxied()).await?;
+    let provider = west.cluster.node(1).client().await?;
+    provider.register(&service("cart"), &instance(AT_WEST)?).await?;
+    east.borrow_from("west", west.read_at(&[0])).await?;
+    east.set("west", west.read_at(&[0, 1, 2])).await?;
+    east.lists("cart", &[AT_WEST]).await;
+    west.cluster.links().set_around(0, LinkState::Refused);
+    west.lists("cart", &[]).await;
+    provider
+        .register(&service("cart"), &instance(ALSO_AT_WEST)?)
+        .await?;
+    east.lists("cart", &[ALSO_AT_WEST]).await;
+    east.reaches("current").await;
     Ok(())
 }

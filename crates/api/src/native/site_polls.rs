@@ -1,7 +1,7 @@
 //! The handler for the polls of other sites.
 
 use http::header::{CONTENT_ENCODING, HeaderName, HeaderValue};
-use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, PollLists};
+use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, NO_MAJORITY, PollLists};
 use rollcall_app::sites::{Accepted, respond_to_poll};
 use rollcall_node::{Subject, Verb};
 
@@ -40,8 +40,10 @@ async fn poll(request: Request<PollLists>) -> Result<Vec<u8>, Failure> {
     if lists.is_gzip {
         notes.header(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
-    if lists.is_drained {
-        notes.header(HeaderName::from_static(DRAINED), HeaderValue::from_static("true"));
+    for (is_set, name) in [(lists.is_drained, DRAINED), (lists.lacks_majority, NO_MAJORITY)] {
+        if is_set {
+            notes.header(HeaderName::from_static(name), HeaderValue::from_static("true"));
+        }
     }
     Ok(lists.body)
 }

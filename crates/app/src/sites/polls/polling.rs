@@ -166,7 +166,8 @@ async fn run_source(app: Application, source: Arc<Source>) {
         let response = while_aging(&app, &source, exchange).await;
         let has_ended = take_response(&app, &source, url, response);
         if has_ended && let Ok(requester) = &mut requester {
-            requester.end_poll(url, source.progress.lock().last_error.is_some());
+            let has_failed = source.progress.lock().last_error.is_some();
+            requester.end_poll(url, has_failed || reader.lock().reads_minority());
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Sends one request to a site, and decodes its response. For polls and probes.
 
 use rollcall_api_types::Endpoint;
-use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, ListsRequest, PollLists};
+use rollcall_api_types::site_polls::{
+    ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, ListsRequest, NO_MAJORITY, PollLists,
+};
 use rollcall_consensus::parts::sites::Site;
 use rollcall_core::Millis;
 use rollcall_os::blocking_work::on_another_thread;
@@ -100,6 +102,9 @@ impl Requester {
                 .collect(),
         };
         let decoded = Response::decode(response.status().as_u16(), response.body(), &context)?;
-        Ok(decoded.with_drain_mark(response.headers().contains_key(DRAINED)))
+        let has = |header| response.headers().contains_key(header);
+        Ok(decoded
+            .with_drain_mark(has(DRAINED))
+            .with_minority_mark(has(NO_MAJORITY)))
     }
 }

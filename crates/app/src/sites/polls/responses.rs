@@ -12,7 +12,7 @@ use rollcall_sites::sender::{PAGE_BYTES, Poll};
 use crate::application::Application;
 use crate::namespaces::production_mark;
 use crate::request::sender::Sender;
-use crate::sites::polls::vouching::{doubt, serves};
+use crate::sites::polls::vouching::{doubt, has_majority, keeps_unproven_list, serves};
 
 /// Largest number of polls that wait for a builder.
 const MAX_WAITING: usize = 256;
@@ -40,6 +40,8 @@ pub struct EncodedLists {
     pub is_gzip: bool,
     /// True when the namespace is drained.
     pub is_drained: bool,
+    /// True when at least half of the members are down, as this node sees it.
+    pub lacks_majority: bool,
 }
 
 /// Builds the response to a poll outside the clients' runtime.
@@ -72,8 +74,14 @@ pub async fn respond_to_poll(
                 app.site_polls()
                     .note_reader(&caller, &namespace, accepted.drained);
             }
-            let is_drained = app.executor().node().fallbacks.is_drained(&namespace);
-            encode(&response, accepted, is_drained).map_err(|error| ApiError::new(ErrorCode::Internal, error))
+            let (body, is_gzip) =
+                encode(&response, accepted).map_err(|error| ApiError::new(ErrorCode::Internal, error))?;
+            Ok(EncodedLists {
+                body,
+                is_gzip,
+                is_drained: app.executor().node().fallbacks.is_drained(&namespace),
+                lacks_majority: !has_majority(&app),
+            })
         })
         .await
 }
@@ -123,7 +131,14 @@ fn build(
     };
     let readable = services.iter().filter(|key| scope.shows(*key));
     let views: Vec<_> = readable
-        .filter_map(|key| Some(registry.service(key)?.shown()))
+        .filter_map(|key| {
+            let service = registry.service(key)?;
+            Some(if keeps_unproven_list(app, key) {
+                service.view()
+            } else {
+                service.shown()
+            })
+        })
         .collect();
     // The node may have begun to stop while the views were read.
     if !serves(app) {
@@ -134,7 +149,8 @@ fn build(
     Ok(poll.respond(&lists, head, PAGE_BYTES))
 }
 
-fn encode(response: &ListsResponse, accepted: Accepted, is_drained: bool) -> io::Result<EncodedLists> {
+/// Returns the body, and whether it is compressed.
+fn encode(response: &ListsResponse, accepted: Accepted) -> io::Result<(Vec<u8>, bool)> {
     let mut body = serde_json::to_vec(response)?;
     let is_gzip = accepted.gzip && body.len() >= GZIP_FROM;
     if is_gzip {
@@ -142,9 +158,5 @@ fn encode(response: &ListsResponse, accepted: Accepted, is_drained: bool) -> io:
         encoder.write_all(&body)?;
         body = encoder.finish()?;
     }
-    Ok(EncodedLists {
-        body,
-        is_gzip,
-        is_drained,
-    })
+    Ok((body, is_gzip))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rollcall_api_types::site_polls::ListsUnready;
 use rollcall_consensus::StoreProblem;
-use rollcall_core::Millis;
+use rollcall_core::{Millis, ServiceKey};
 use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{Call, CallChannel, MemberState, Surface, Verb};
 use serde::{Deserialize, Serialize};
@@ -95,13 +95,28 @@ fn may_have_old_store(app: &Application) -> bool {
     let exec = app.executor();
     let status = app.store().status();
     // While most members are down, nobody writes.
-    let may_others_write = || {
-        let members = exec.node().reports.members(exec.now());
-        2 * members.iter().filter(|it| it.state != MemberState::Down).count() > members.len()
-    };
     exec.node().lists.awaits_store()
         || status.behind
-        || (status.typed_problems.contains(&StoreProblem::NoLeader) && may_others_write())
+        || (status.typed_problems.contains(&StoreProblem::NoLeader) && has_majority(app))
+}
+
+/// False for the last survivor, and for a node whose members only seem to be gone, because a firewall rejects its packets.
+pub(super) fn has_majority(app: &Application) -> bool {
+    let exec = app.executor();
+    let members = exec.node().reports.members(exec.now());
+    2 * members.iter().filter(|it| it.state != MemberState::Down).count() > members.len()
+}
+
+/// True while a guard keeps a list that became empty within the grace period. Its instances may come from a disk snapshot, and
+/// never have returned.
+pub(super) fn keeps_unproven_list(app: &Application, service: &ServiceKey) -> bool {
+    let node = app.executor().node();
+    let Some(until) = node.registry().held_until(service) else {
+        return false;
+    };
+    let guard = node.registry().guard_of(service).map(|(_, time)| time);
+    let noted = app.site_polls().grace_end.lock().unwrap_or_default();
+    until.since(guard.unwrap_or_default()) < noted.max(node.reports.start_grace_end())
 }
 
 #[cfg(test)]
