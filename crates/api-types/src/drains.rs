@@ -3,12 +3,15 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fallbacks::Fallback;
 use crate::sites::SiteReader;
 use crate::{Json, MissingMember, Name, NoQuery, Nothing, Span, Time};
 
 crate::endpoints! {
     /// Lists the drained namespaces that the caller may see, and the drained sources of their rules.
     ListSiteDrains: GET "drains" (NoQuery, Nothing) -> Json<Drains>;
+    /// Says which calls still reach the instances of a namespace during its drain, or would. Asks all members.
+    GetDrainedCalls: GET "drain/calls" (DrainedCallsQuery, Nothing) -> Json<DrainedCalls>;
     /// Moves the callers of a namespace to other sites, or gives its drain a new end. Only for operators. Needs no quorum.
     SetSiteDrain: PUT "drain" (DrainQuery, Json<DrainBody>) -> Json<DrainReport>;
     /// Ends the drain of a namespace, if it has one. Only for operators. Needs no quorum.
@@ -91,6 +94,80 @@ pub struct StayingService {
     pub reason: StayReason,
     /// The first ten clusters that would have no instance.
     pub clusters: Vec<String>,
+}
+
+/// The namespace whose calls are asked for.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct DrainedCallsQuery {
+    /// Its id.
+    pub namespace: String,
+}
+
+impl DrainedCallsQuery {
+    /// For the namespace with this id.
+    pub fn new(namespace: &str) -> Self {
+        DrainedCallsQuery {
+            namespace: namespace.to_owned(),
+        }
+    }
+}
+
+/// Where the calls of a namespace go while it is drained, by the lists that the members have now.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct DrainedCalls {
+    /// The id of the namespace.
+    pub namespace: String,
+    /// True when it is drained at all members, and no list has one of its instances. Then these may be stopped.
+    pub may_stop: bool,
+    /// The number of services whose callers have moved.
+    pub moving_count: usize,
+    /// The usable instances that these services have here.
+    pub instances_here: usize,
+    /// The instances of other sites that their callers get instead.
+    pub instances_there: usize,
+    /// The names of these sites.
+    pub sites: Vec<String>,
+    /// The first 1,000 services whose callers stay.
+    pub staying: Vec<StayingService>,
+    /// The number of all those.
+    pub staying_count: usize,
+    /// The rules that lend instances of the namespace to other groups or namespaces all the same.
+    pub rules: Vec<LendingRule>,
+    /// The number of those, with the ones that the caller may not see.
+    pub rule_count: usize,
+    /// The nodes of 0.6.0 that poll the namespace. Their callers do not move.
+    pub older_readers: Vec<SiteReader>,
+    /// The members that have not said where their callers go.
+    pub missing: Vec<MissingMember>,
+}
+
+/// A fallback rule whose callers a drain does not move.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct LendingRule {
+    /// The rule.
+    pub rule: Fallback,
+    /// The first ten drained services that it lends.
+    pub services: Vec<Name>,
+    /// The number of all those.
+    pub service_count: usize,
+}
+
+impl LendingRule {
+    /// A rule without services.
+    pub fn new(rule: Fallback) -> Self {
+        LendingRule {
+            rule,
+            services: Vec::new(),
+            service_count: 0,
+        }
+    }
 }
 
 /// Why a drain does not move a service.

@@ -22,6 +22,7 @@ mod completion;
 mod config;
 mod connection;
 mod demo;
+mod drained_calls;
 mod error;
 mod exit_code;
 mod groups;

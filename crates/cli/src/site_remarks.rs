@@ -82,7 +82,7 @@ impl SiteRemarks {
         let own = self.drains.drains.iter().find(|it| it.namespace == *namespace);
         let own = own.map(|drain| match found.called > found.n_borrowed() {
             true => format!(
-                "{}, but instances here still get calls; `rollcall sites drain -n {namespace} --for 1h --dry-run` says why",
+                "{}, but instances here still get calls; `rollcall sites list` says why",
                 drained(drain)
             ),
             false => drained(drain),

@@ -182,3 +182,33 @@ async fn a_drain_needs_no_quorum_outlasts_restarts_and_yields_when_the_other_sit
     west.lists("orders", &[AT_WEST]).await;
     west.shell.shows(DRAIN, &["are not current"]).await
 }
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn each_command_says_at_any_time_whether_the_instances_may_be_stopped() -> Result<()> {
+    let pair = Pair::start().await?.mutual().await?;
+    let Pair { east, west, .. } = &pair;
+    let all_say = async |texts: &[&str]| {
+        for command in ["rollcall status", "rollcall sites list"] {
+            cluster_tests::eventually(command, PATIENCE, || west.shell.shows(command, texts)).await;
+        }
+    };
+    let gateway = "rollcall fallbacks set -n prod -g GATEWAY --to prod/DEFAULT_GROUP";
+    west.run(gateway).await?;
+    let of_gateway = "the rule prod/GATEWAY/* still sends calls here, to orders";
+    west.shell
+        .shows(&format!("{DRAIN} --dry-run"), &["1 service go", of_gateway])
+        .await?;
+    west.run(DRAIN).await?;
+    all_say(&["do not stop the instances of prod", of_gateway]).await;
+
+    west.run(&format!("{gateway} --to prod/DEFAULT_GROUP@east"))
+        .await?;
+    all_say(&["may be stopped"]).await;
+    let calls = west.shell.json("rollcall status").await?["drainedCalls"][0].take();
+    ensure!(calls["mayStop"] == true && calls["sites"][0] == "east", "{calls}");
+
+    east.deregister("orders", AT_EAST).await?;
+    all_say(&["do not stop the instances of prod", "orders still gets calls"]).await;
+    Ok(())
+}

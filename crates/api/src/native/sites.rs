@@ -1,7 +1,8 @@
 //! Handlers for the administration of sites.
 
 use rollcall_api_types::drains::{
-    DrainReport, Drains, EndSiteDrain, EndedDrain, ListSiteDrains, SetSiteDrain,
+    DrainReport, DrainedCalls, Drains, EndSiteDrain, EndedDrain, GetDrainedCalls, ListSiteDrains,
+    SetSiteDrain,
 };
 use rollcall_api_types::sites::{ListSites, RemoveSite, SetSite, SiteChange, SitesReport};
 use rollcall_app::audit::Changed;
@@ -18,6 +19,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<SetSite, _>(Verb::Operate, |_| Subject::Users, set),
         row::<RemoveSite, _>(Verb::Operate, |_| Subject::Users, remove),
         row::<ListSiteDrains, _>(Verb::Read, |_| Subject::Namespaces, list_drains),
+        row::<GetDrainedCalls, _>(Verb::Read, |_| Subject::Cluster, drained_calls),
         row::<SetSiteDrain, _>(Verb::Operate, |_| Subject::Cluster, set_drain),
         row::<EndSiteDrain, _>(Verb::Operate, |_| Subject::Cluster, end_drain),
     ]
@@ -48,6 +50,10 @@ async fn list_drains(request: Request<ListSiteDrains>) -> Result<Drains, Failure
         request.app.exec().node(),
         &request.sender.scope,
     ))
+}
+
+async fn drained_calls(request: Request<GetDrainedCalls>) -> Result<DrainedCalls, Failure> {
+    Ok(sites::drained_calls(request.app.application(), &request.sender, &request.query).await?)
 }
 
 async fn set_drain(request: Request<SetSiteDrain>) -> Result<DrainReport, Failure> {

@@ -1,15 +1,15 @@
 //! Sets, ends and lists drains. `rollcall_node::fallbacks` applies them.
 
 use rollcall_api_types::drains::{
-    Drain, DrainBody, DrainQuery, DrainReport, Drains, EndedDrain, StayReason, StayingService,
+    Drain, DrainBody, DrainQuery, DrainReport, DrainedCalls, DrainedCallsQuery, Drains, EndedDrain,
 };
 use rollcall_api_types::{ApiError, Time};
 use rollcall_consensus::StoreError;
-use rollcall_core::{Freshness, Millis, RemoteNamespace};
-use rollcall_node::fallbacks::{Borrowing, DrainedNamespaces};
+use rollcall_core::{Millis, RemoteNamespace};
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
 
+use super::drained_calls::{at_all_members, at_this_member};
 use super::report::{SitesHere, older_readers};
 use crate::application::Application;
 use crate::request::durations::check_duration;
@@ -19,10 +19,6 @@ use crate::request::sender::Sender;
 
 /// The level of the members that apply drains. The store knows it also of those that are down.
 const LEVEL: u8 = 10;
-/// Largest number of services in a report.
-const MAX_SERVICES: usize = 1000;
-/// Largest number of clusters of each.
-const MAX_CLUSTERS: usize = 10;
 
 /// The drains that concern the namespaces of a scope.
 pub fn list_drains(node: &Node, scope: &Scope) -> Drains {
@@ -48,6 +44,18 @@ pub fn list_drains(node: &Node, scope: &Scope) -> Drains {
     }
 }
 
+/// The calls that reach a namespace during its drain, or would.
+///
+/// # Errors
+/// The namespace is wrong.
+pub async fn drained_calls(
+    app: &Application,
+    sender: &Sender,
+    query: &DrainedCallsQuery,
+) -> Result<DrainedCalls, ApiError> {
+    Ok(at_all_members(app, sender, known_namespace(app, &query.namespace)?).await)
+}
+
 /// Drains a namespace, or gives its drain a new end.
 ///
 /// # Errors
@@ -59,7 +67,7 @@ pub async fn set_drain(
     body: &DrainBody,
 ) -> Result<DrainReport, ApiError> {
     let exec = app.executor();
-    let namespace = known_namespace(app, query)?;
+    let namespace = known_namespace(app, &query.namespace)?;
     check_duration(body.duration)?;
     app.store().check_level(LEVEL).or_else(|error| match error {
         StoreError::Off => Ok(()), // Such a node has no rules, but may have readers.
@@ -67,6 +75,7 @@ pub async fn set_drain(
     })?;
     let polls = ask_all(app, sender, SitesHere {}).await;
     let until = exec.node().registry().clock().cluster_time(exec.now()) + Millis(body.duration.0);
+    let calls = at_this_member(app, sender.scope.clone(), namespace.to_owned()).await;
     let report = DrainReport {
         dry_run: query.dry_run,
         drain: Drain {
@@ -74,17 +83,12 @@ pub async fn set_drain(
             until: Time(until.0),
         },
         replaced: drain_of(exec.node(), namespace),
-        moving_count: 0,
-        staying: Vec::new(),
-        staying_count: 0,
+        moving_count: calls.moving_count,
+        staying: calls.staying,
+        staying_count: calls.staying_count,
         older_readers: older_readers(&polls, namespace),
         missing: polls.missing,
     };
-    let scope = sender.scope.clone();
-    let report = app
-        .scans()
-        .run(move |node| with_services(node, &scope, report))
-        .await;
     if !query.dry_run {
         exec.with_node(|node, turn| node.set_drain(namespace, Some(until), turn));
     }
@@ -97,7 +101,7 @@ pub async fn set_drain(
 /// The namespace is wrong.
 pub fn end_drain(app: &Application, query: &DrainQuery) -> Result<EndedDrain, ApiError> {
     let exec = app.executor();
-    let namespace = known_namespace(app, query)?;
+    let namespace = known_namespace(app, &query.namespace)?;
     let ended = drain_of(exec.node(), namespace);
     if !query.dry_run {
         exec.with_node(|node, turn| node.set_drain(namespace, None, turn));
@@ -108,8 +112,8 @@ pub fn end_drain(app: &Application, query: &DrainQuery) -> Result<EndedDrain, Ap
     })
 }
 
-fn known_namespace<'a>(app: &Application, query: &'a DrainQuery) -> Result<&'a str, ApiError> {
-    let id = names::namespace(&query.namespace)?;
+fn known_namespace<'a>(app: &Application, namespace: &'a str) -> Result<&'a str, ApiError> {
+    let id = names::namespace(namespace)?;
     let node = app.executor().node();
     let is_known = app.namespaces().exists(id)
         || node.fallbacks.is_drained(id)
@@ -127,53 +131,4 @@ fn drain_of(node: &Node, namespace: &str) -> Option<Drain> {
         namespace: namespace.to_owned(),
         until: Time(until.0),
     })
-}
-
-/// Adds what the drain of a report does to each service, by the decision that callers get.
-fn with_services(node: &Node, scope: &Scope, mut report: DrainReport) -> DrainReport {
-    let namespace = &report.drain.namespace;
-    let rules = node.fallbacks.rules();
-    let mut drained = DrainedNamespaces::clone(&node.fallbacks.drained());
-    drained.insert(namespace.into(), Some(Millis(report.drain.until.0)));
-    let lists = node.fallbacks.sources();
-    for service in node.registry().catalog().in_namespace(namespace) {
-        if !lists
-            .shown(&service)
-            .is_some_and(|own| own.instances().any(|it| it.is_usable()))
-        {
-            continue;
-        }
-        let found = lists.borrowing_with(&rules, &drained, &service);
-        if found.as_ref().is_some_and(Borrowing::has_moved) {
-            report.moving_count += 1;
-            continue;
-        }
-        report.staying_count += 1;
-        if report.staying.len() < MAX_SERVICES && scope.shows(&service) {
-            let clusters = found.iter().flat_map(Borrowing::unserved_clusters);
-            report.staying.push(StayingService {
-                service: names::name_of(&service),
-                reason: reason_to_stay(node, found.as_ref()),
-                clusters: clusters.take(MAX_CLUSTERS).map(ToString::to_string).collect(),
-            });
-        }
-    }
-    report
-}
-
-fn reason_to_stay(node: &Node, found: Option<&Borrowing>) -> StayReason {
-    let Some(found) = found.filter(|found| found.rule.has_remote_source()) else {
-        return StayReason::NoRemoteRule;
-    };
-    let mut current = Vec::from_iter(found.rule.sources.iter().map(|source| &source.namespace));
-    current.retain(|id| {
-        RemoteNamespace::is_qualified(id) && node.fallbacks.sources().freshness(id) == Freshness::Current
-    });
-    if current.is_empty() {
-        StayReason::SiteNotCurrent
-    } else if current.iter().all(|id| node.fallbacks.is_drained(id)) {
-        StayReason::SiteDrained
-    } else {
-        StayReason::NoUsableInstance
-    }
 }

@@ -34,6 +34,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<naming::subscribers::SubscribersHere>(),
     question_row::<crate::startup::operator_retention::HeldSince>(),
     question_row::<crate::sites::report::SitesHere>(),
+    question_row::<crate::sites::drained_calls::DrainedCallsHere>(),
     question_row::<crate::sites::polls::GraceLeft>(),
     // Events.
     question_row::<EventSearch>(),

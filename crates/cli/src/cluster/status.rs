@@ -1,12 +1,13 @@
 //! `rollcall status`: how much there is, and what needs attention. `rollcall dismiss` ends a problem.
 
 use clap::Args;
-use rollcall_api_types::naming::{DismissProblem, GetOverview, Overview, OverviewQuery};
+use rollcall_api_types::naming::{DismissProblem, GetOverview, Overview, OverviewQuery, ProblemKind};
 use rollcall_platform::printable::Printable;
 
 use super::problem_words::sentence;
 use super::unready;
 use crate::common_flags::{InGroup, json};
+use crate::drained_calls::{self, WithCalls};
 use crate::error::CommandError;
 use crate::exit_code::FAILURE;
 use crate::invocation::{Invocation, Outcome};
@@ -45,7 +46,16 @@ pub(crate) async fn run(call: &Invocation, arguments: Status) -> Result<Outcome,
     if counts.services + counts.clients + counts.configurations + counts.overrides == 0 {
         call.check_namespace(query.namespace.as_deref()).await?;
     }
-    let mut outcome = Outcome::without(call.show(&overview, lines), &overview.missing);
+    let drains = overview
+        .notes
+        .iter()
+        .filter(|note| note.kind == ProblemKind::ReadBySites && note.until.is_some());
+    let namespaces = drains.filter_map(|note| note.message.as_deref());
+    let whole = WithCalls {
+        drained_calls: drained_calls::fetch(call, namespaces.collect()).await,
+        response: &overview,
+    };
+    let mut outcome = Outcome::without(call.show(&whole, lines), &overview.missing);
     if arguments.exit_code && overview.problems_total > 0 {
         outcome.code = FAILURE;
     }
@@ -68,7 +78,8 @@ pub(crate) async fn dismiss(call: &Invocation, arguments: Dismiss) -> Result<Out
     Ok(Output::line(format!("dismissed the problem of {}", short_name(&service))).into())
 }
 
-fn lines(overview: &Overview) -> Output {
+fn lines(whole: &WithCalls<&Overview>) -> Output {
+    let overview = whole.response;
     let (counts, mut parts) = (&overview.counts, Vec::new());
     parts.extend(
         counts
@@ -90,6 +101,7 @@ fn lines(overview: &Overview) -> Output {
     let mut lines = vec![(Tone::Plain, parts.join(", "))];
     let notes = overview.notes.iter();
     lines.extend(notes.map(|note| (Tone::Warning, format!("note: {}", Printable(sentence(note))))));
+    lines.extend(whole.drained_calls.iter().flat_map(drained_calls::verdict));
     let problems = overview.problems.iter();
     lines.extend(problems.map(|problem| (Tone::Bad, format!("problem: {}", Printable(sentence(problem))))));
     match overview.problems_total.saturating_sub(overview.problems.len()) {

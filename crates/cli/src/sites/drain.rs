@@ -3,9 +3,10 @@
 use clap::Args;
 use rollcall_api_types::Span;
 use rollcall_api_types::drains::{
-    DrainBody, DrainQuery, DrainReport, EndSiteDrain, EndedDrain, SetSiteDrain, StayReason, StayingService,
+    DrainBody, DrainQuery, DrainReport, EndSiteDrain, EndedDrain, SetSiteDrain,
 };
 
+use crate::drained_calls::{self, WithCalls, reason};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::naming::fallbacks::not_blank;
@@ -60,7 +61,11 @@ pub(super) async fn run(call: &Invocation, arguments: DrainArguments) -> Result<
             member.node
         ));
     }
-    Ok(call.show(&report, summary).into())
+    let whole = WithCalls {
+        response: report,
+        drained_calls: drained_calls::fetch(call, vec![&query.namespace]).await,
+    };
+    Ok(call.show(&whole, summary).into())
 }
 
 fn ended(report: &EndedDrain, namespace: &str) -> Output {
@@ -71,7 +76,8 @@ fn ended(report: &EndedDrain, namespace: &str) -> Output {
     })
 }
 
-fn summary(report: &DrainReport) -> Output {
+fn summary(whole: &WithCalls<DrainReport>) -> Output {
+    let report = &whole.response;
     let mut parts = vec![Output::line(format!(
         "{} {} until {}: the calls of {} go to another site",
         if report.dry_run { "would drain" } else { "drained" },
@@ -90,17 +96,8 @@ fn summary(report: &DrainReport) -> Output {
         parts.push(Output::Table(Table::new("SERVICE REASON", rows)));
         parts.extend((n_more > 0).then(|| Output::line(format!("and {n_more} more"))));
     }
+    parts.push(Output::plain_lines(
+        whole.drained_calls.iter().flat_map(drained_calls::rules),
+    ));
     Output::Sequence(parts)
-}
-
-fn reason(staying: &StayingService) -> String {
-    match staying.reason {
-        StayReason::NoRemoteRule => "no fallback rule names another site".into(),
-        StayReason::SiteNotCurrent => "the lists of the other site are not current".into(),
-        StayReason::SiteDrained => "the other site is drained too".into(),
-        StayReason::NoUsableInstance => format!(
-            "the other site has no usable instance in cluster {}",
-            staying.clusters.join(", ")
-        ),
-    }
 }

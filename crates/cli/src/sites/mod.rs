@@ -17,6 +17,7 @@ use serde::Serialize;
 
 use crate::common_flags::json;
 use crate::connection::{ClientError, Connection};
+use crate::drained_calls::{self, WithCalls};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::colour::Tone;
@@ -87,13 +88,16 @@ struct SiteArguments {
 pub(crate) async fn run(call: &Invocation, arguments: Sites) -> Result<Outcome, CommandError> {
     match arguments.action.unwrap_or(SiteAction::List) {
         SiteAction::List => {
-            let listing = Listing {
-                report: call.connection.call::<ListSites>(&NoQuery {}, &()).await?,
-                drains: site_remarks::drains(call).await?,
+            let report = call.connection.call::<ListSites>(&NoQuery {}, &()).await?;
+            let drains = site_remarks::drains(call).await?;
+            let namespaces = drains.drains.iter().map(|drain| drain.namespace.as_str());
+            let listing = WithCalls {
+                drained_calls: drained_calls::fetch(call, namespaces.collect()).await,
+                response: Listing { report, drains },
             };
             Ok(Outcome::without(
                 call.show(&listing, listed),
-                &listing.report.missing,
+                &listing.response.report.missing,
             ))
         }
         SiteAction::Drain(arguments) => drain::run(call, arguments).await,
@@ -176,7 +180,8 @@ fn missing_rules(site: &Site) -> impl Iterator<Item = String> {
     })
 }
 
-fn listed(Listing { report, drains }: &Listing) -> Output {
+fn listed(listing: &WithCalls<Listing>) -> Output {
+    let Listing { report, drains } = &listing.response;
     let mut parts = Vec::new();
     if report.sites.is_empty() {
         note("no sites; `rollcall sites set` adds one");
@@ -192,6 +197,13 @@ fn listed(Listing { report, drains }: &Listing) -> Output {
         .map(|source| site_remarks::drained_source(source));
     parts.push(Output::plain_lines(
         drains.drains.iter().map(site_remarks::drained).chain(remote),
+    ));
+    parts.push(Output::Lines(
+        listing
+            .drained_calls
+            .iter()
+            .flat_map(drained_calls::verdict)
+            .collect(),
     ));
     if !report.readers.is_empty() {
         let row = |reader: &SiteReader| {
