@@ -1,6 +1,7 @@
 //! `rollcall webhooks`.
 
 use clap::{Args, Subcommand};
+use rollcall_api_types::naming::{GetOverview, OverviewQuery, ProblemKind};
 use rollcall_api_types::webhooks::{
     CreateWebhook, GetWebhookWarnings, ListWebhookAttempts, ListWebhooks, NewWebhook, RemoveWebhook,
     RotateWebhookSecret, SecretRotation, SkipWebhookEvent, TestWebhook, UpdateWebhook, Webhook,
@@ -269,6 +270,17 @@ async fn warn(call: &Invocation, query: &WebhookName) {
     let found = call.connection.call::<GetWebhookWarnings>(query, &()).await;
     for warning in found.unwrap_or_default().warnings {
         note(format_args!("warning: {}", warning.message));
+    }
+    // What concerns the settings of a node is a note of `status`.
+    let query = OverviewQuery {
+        namespace: None,
+        minutes: Some(0),
+    };
+    let overview = call.connection.call::<GetOverview>(&query, &()).await;
+    let notes = overview.into_iter().flat_map(|overview| overview.notes);
+    let notes = notes.filter(|it| it.kind == ProblemKind::WebhookFailing);
+    for (node, message) in notes.filter_map(|it| it.node.zip(it.message)) {
+        note(format_args!("warning: at {node}, {message}"));
     }
 }
 

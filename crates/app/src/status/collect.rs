@@ -17,6 +17,7 @@ use crate::status::client_scan::of_clients;
 use crate::status::reports::{Asked, OverviewPart, Reports};
 use crate::status::service_scan::of_shared_data;
 use crate::status::{checks, health, lockouts};
+use crate::webhooks::warnings::without_history;
 
 /// The reports for `sender`, each with the samples of the last `n_minutes`.
 pub(super) async fn collect<'a>(
@@ -84,6 +85,9 @@ impl Question for OverviewHere {
             within: &self.within,
         });
         further_problems.append(&mut clients.notes);
+        if shows_all(&scope) {
+            further_problems.extend(without_history(app).await);
+        }
         OverviewPart {
             clients,
             further_problems,

@@ -21,7 +21,7 @@ mod config_events;
 mod deliver;
 pub mod state;
 mod subject_events;
-mod warnings;
+pub(crate) mod warnings;
 
 use futures_util::future::BoxFuture;
 use futures_util::future::join;

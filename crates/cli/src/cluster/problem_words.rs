@@ -144,7 +144,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::EventsLost => format!("the journal of {node} loses events"),
         Kind::AuditLogFailing => format!("{node} writes entries of the audit log to its process log"),
         Kind::OldSettingsKept => format!("{node} has returned with old operator settings"),
-        Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook"),
+        Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook{aside}"),
         Kind::InterfaceUnregistered => format!("{name} has {callers}, but only its application registers"),
         Kind::Other => "one that only a newer release knows".into(),
     }
