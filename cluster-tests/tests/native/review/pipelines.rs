@@ -140,3 +140,31 @@ async fn a_pattern_takes_the_name_of_a_namespace_and_lists_say_what_it_matches()
     assert_eq!(api.all("rules").await?.len(), 0);
     Ok(())
 }
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_node_that_is_behind_does_not_decide_that_a_change_is_made() -> Result<()> {
+    use crate::api::Api;
+
+    let (cluster, api) = start(Cluster::builder(3).disk(0).disk(1).disk(2)).await?;
+    let store = api.get("store").await?;
+    let (leaders, followers): (Vec<_>, Vec<_>) = cluster
+        .nodes()
+        .iter()
+        .partition(|it| store["leader"] == it.address());
+    let (leader, behind) = (leaders[0], followers[0]);
+    let token = leader.operator().add_user("ann", &[("public:*:*", "r")]).await?;
+    let nodes = format!("{},{}", behind.address(), leader.address());
+    let ann = crate::cli::shell::Shell::new()?
+        .with("ROLLCALL_NODE", &nodes)
+        .with("ROLLCALL_TOKEN", &token);
+    behind.disk().fill()?;
+    let api = Api::of(leader);
+    api.put(CONFIGURATION, super::change(&api, "a: 2\n").await?)
+        .await?;
+
+    ann.ok("echo 'a: 1' > FILE").await?;
+    let opened = ann.json(&format!("{PROPOSAL} open c.yaml FILE")).await?;
+    ann.shows(&format!("{PROPOSAL} show {}", opened["id"]), &["+a: 1"])
+        .await
+}

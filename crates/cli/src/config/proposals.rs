@@ -23,6 +23,8 @@ use crate::output::{Output, note};
 
 impl OneProposal {
     async fn find(&self, call: &Invocation) -> Result<Proposal, CommandError> {
+        // Without a quorum, what a node has can still be shown, and each change fails by itself.
+        call.connection.catch_up(None).await.ok();
         // A node of 0.2.0 knows only the first list.
         for include_closed in [false, true] {
             let query = ProposalsQuery {
@@ -123,6 +125,7 @@ async fn open(call: &Invocation, arguments: Open) -> Result<Outcome, CommandErro
     let name = arguments.of.name(call).await?;
     let attributes = arguments.attributes;
     lookup::check_namespace(call, &name.namespace).await?;
+    call.connection.catch_up(Some(&name.namespace)).await?;
     let (base_version, present) = lookup::present(call, &name).await?;
     let content = match (&arguments.file, &present) {
         (Some(file), _) => Some(read_file(file)?),

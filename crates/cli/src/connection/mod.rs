@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `target.rs`, `node_url.rs`, `profile.rs` | which nodes are asked, and as who |
 //! | `nodes.rs`, `refusal.rs` | failover between the nodes; failures |
+//! | `up_to_date.rs` | finds a node that is not behind |
 //! | `nacos_probe.rs` | tells a Nacos server from a node |
 //! | `credentials.rs` | tokens, and their renewal |
 //! | `endpoints.rs`, `event_stream.rs` | requests and responses of the native API |
@@ -18,6 +19,7 @@ mod nodes;
 pub(crate) mod profile;
 mod refusal;
 pub(crate) mod target;
+mod up_to_date;
 
 use std::convert::Infallible;
 use std::time::Duration;
