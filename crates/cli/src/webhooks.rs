@@ -245,6 +245,8 @@ async fn change(call: &Invocation, arguments: &Changeable) -> Result<(), Command
             "name what to change: a URL, --prefix, --language, or a flag of the filter".into(),
         ));
     }
+    // The new filter keeps parts of the present one.
+    call.connection.catch_up(None).await?;
     let all = call
         .connection
         .list::<ListWebhooks, _>(&Paging::default(), usize::MAX)
