@@ -44,7 +44,7 @@ impl Namespaces {
     /// # Errors
     /// The system refuses the change.
     pub fn cut(&self, from: usize, to: usize) -> Result<()> {
-        self.neighbour(from, to, &["replace"], &["lladdr", NOBODY, "nud", "permanent"])
+        self.cut_from(from, self.nodes[to].1)
     }
 
     /// Lets the packets pass again.
@@ -52,12 +52,28 @@ impl Namespaces {
     /// # Errors
     /// The system refuses the change.
     pub fn heal(&self, from: usize, to: usize) -> Result<()> {
+        self.heal_from(from, self.nodes[to].1)
+    }
+
+    /// Drops all packets from a node to another address of its network.
+    ///
+    /// # Errors
+    /// The system refuses the change.
+    pub fn cut_from(&self, from: usize, to: IpAddr) -> Result<()> {
+        self.neighbour(from, to, &["replace"], &["lladdr", NOBODY, "nud", "permanent"])
+    }
+
+    /// Ends [`Self::cut_from`].
+    ///
+    /// # Errors
+    /// The system refuses the change.
+    pub fn heal_from(&self, from: usize, to: IpAddr) -> Result<()> {
         self.neighbour(from, to, &["del"], &[])
     }
 
-    fn neighbour(&self, from: usize, to: usize, verb: &[&str], what: &[&str]) -> Result<()> {
+    fn neighbour(&self, from: usize, to: IpAddr, verb: &[&str], what: &[&str]) -> Result<()> {
         let (namespace, _) = &self.nodes[from];
-        let address = self.nodes[to].1.to_string();
+        let address = to.to_string();
         let mut command = Command::new("ip");
         command
             .args(["-n", namespace, "neigh"])

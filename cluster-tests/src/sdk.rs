@@ -75,6 +75,8 @@ impl Habits {
 struct Wanted {
     rows: BTreeMap<Service, Vec<Instance>>,
     subscriptions: BTreeSet<Service>,
+    /// The filter of all subscriptions.
+    clusters: String,
 }
 
 #[derive(Clone, Debug)]
@@ -172,6 +174,11 @@ impl SdkClient {
         self.shared.wanted.lock().subscriptions.insert(service.clone());
         self.until_done(async |client| self.shared.follow(client, service).await)
             .await
+    }
+
+    /// Lets all later subscriptions ask only for these clusters.
+    pub fn filter(&self, clusters: &str) {
+        clusters.clone_into(&mut self.shared.wanted.lock().clusters);
     }
 
     /// The last known list of a subscribed service.
@@ -330,8 +337,8 @@ impl Shared {
     }
 
     async fn follow(&self, client: &Client, service: &Service) -> Result<()> {
-        let asked_at = self.now();
-        let list = client.subscribe(service, "").await?;
+        let (asked_at, clusters) = (self.now(), self.wanted.lock().clusters.clone());
+        let list = client.subscribe(service, &clusters).await?;
         self.applications
             .lock()
             .entry(service.clone())

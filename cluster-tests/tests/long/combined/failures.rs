@@ -5,7 +5,9 @@ use cluster_tests::Node;
 use cluster_tests::flood::Flood;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use tokio::time::sleep;
 
+use super::nacos::Nacos;
 use super::stage::{N_MEMBERS, Stage};
 use super::timeline::{Limits, after, secs};
 
@@ -25,10 +27,12 @@ const GONE: Limits = Limits {
     grace: secs(15),
     has_old_lists: false,
     has_old_store: false,
+    keeps_serving: false,
     revives_dead: false,
     is_outage: false,
     loses_lists: false,
     pauses_rollouts: false,
+    bridge_delay: secs(0),
 };
 /// A node whose clients and peers must run into their timeouts.
 const SILENT: Limits = Limits {
@@ -75,6 +79,7 @@ pub(super) const FAILURES: &[Failure] = &[
         name: "cut-off",
         limits: Limits {
             revives_dead: true,
+            keeps_serving: true,
             ..SILENT
         },
         run: |stage, hold| cut_off(stage, hold).boxed_local(),
@@ -83,6 +88,7 @@ pub(super) const FAILURES: &[Failure] = &[
         name: "full-disk",
         limits: Limits {
             has_old_store: true,
+            keeps_serving: true,
             ..GONE
         },
         run: |stage, hold| fill_disk(stage, hold).boxed_local(),
@@ -95,7 +101,7 @@ pub(super) const FAILURES: &[Failure] = &[
     Failure {
         name: "power",
         limits: OUTAGE,
-        run: |stage, hold| cut_power(stage, hold).boxed_local(),
+        run: |stage, hold| cut_power(stage, hold.map(Ok)).boxed_local(),
     },
     Failure {
         name: "lost-disks",
@@ -106,6 +112,66 @@ pub(super) const FAILURES: &[Failure] = &[
         run: |stage, hold| lose_disks(stage, hold).boxed_local(),
     },
 ];
+
+/// Those that only the run with a bridge has.
+pub(super) const BRIDGE_FAILURES: &[Failure] = &[
+    Failure {
+        name: "nacos-lost",
+        limits: Limits {
+            bridge_delay: secs(25),
+            ..GONE
+        },
+        run: |stage, hold| without_nacos(stage, vec![stage.victim], hold.map(Ok)).boxed_local(),
+    },
+    Failure {
+        name: "long-outage",
+        limits: Limits {
+            loses_lists: true,
+            ..OUTAGE
+        },
+        run: |stage, hold| cut_power_for_long(stage, hold).boxed_local(),
+    },
+];
+
+/// Drops the packets of some nodes to Nacos while `work` runs.
+async fn without_nacos(
+    stage: &Stage,
+    nodes: Vec<usize>,
+    work: impl Future<Output = Result<()>>,
+) -> Result<()> {
+    let mut ways = nodes
+        .iter()
+        .flat_map(|node| Nacos::addresses().map(|ip| (*node, ip)));
+    ways.clone()
+        .try_for_each(|(node, ip)| stage.network.cut_from(node, ip))?;
+    work.await?;
+    ways.try_for_each(|(node, ip)| stage.network.heal_from(node, ip))
+}
+
+/// The nodes return before Nacos does, and without disk snapshots, as after ten minutes.
+async fn cut_power_for_long(stage: &Stage, hold: Hold<'_>) -> Result<()> {
+    let outage = async {
+        hold.await;
+        for node in stage.west.cluster.nodes() {
+            let mut n_removed = 0;
+            for file in std::fs::read_dir(node.dir().join("data"))? {
+                let file = file?;
+                if file.file_name().to_string_lossy().starts_with("ephemeral-") {
+                    std::fs::remove_file(file.path())?;
+                    n_removed += 1;
+                }
+            }
+            ensure!(n_removed > 0, "{} has no disk snapshot", node.address());
+        }
+        Ok(())
+    };
+    let work = async {
+        cut_power(stage, outage).await?;
+        sleep(secs(10)).await;
+        Ok(())
+    };
+    without_nacos(stage, Vec::from_iter(0..N_MEMBERS), work).await
+}
 
 async fn restart(stage: &Stage, node: &Node) -> Result<()> {
     stage.timeline.log(&format!("{} restarts", node.address()));
@@ -185,11 +251,11 @@ async fn restart_without_name_server(stage: &Stage, hold: Hold<'_>) -> Result<()
 }
 
 /// The providers return with new addresses, after the nodes.
-async fn cut_power(stage: &Stage, hold: Hold<'_>) -> Result<()> {
+async fn cut_power(stage: &Stage, outage: impl Future<Output = Result<()>>) -> Result<()> {
     let cluster = &stage.west.cluster;
     cluster.nodes().iter().for_each(Node::kill);
     stage.has_power.set(false);
-    hold.await;
+    outage.await?;
     cluster.nodes().iter().for_each(Node::start);
     cluster.ready().await;
     stage.has_power.set(true);
@@ -208,6 +274,9 @@ async fn lose_disks(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     }
     hold.await;
     west.operate("restore backup").await?;
+    if let Some(nacos) = &stage.nacos {
+        nacos.bridge_to(west, " --overwrite --no-wait").await?;
+    }
     west.operate("config complete").await?;
     west.read(&stage.east).await
 }

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow, ensure};
-use cluster_tests::{List, Service};
+use cluster_tests::{Instance, List, Service};
 
 use super::judge::KnownLimit;
 use super::timeline::{RECOVERY, Timeline, secs};
 
 /// Time after which a silent site no longer tops a list up, and in which its reader tries other URLs.
-const STALE_AFTER: Duration = secs(15);
+pub(super) const STALE_AFTER: Duration = secs(15);
 
 /// Whose list is judged.
 #[derive(Clone, Copy, PartialEq)]
@@ -21,10 +21,29 @@ pub(super) enum Reader {
     Remote,
     /// At the other site, beside an instance of its own. So it gets no stale instances.
     ToppedUp,
+    /// At the other side of the bridge.
+    AtNacos,
+}
+
+/// The cluster of every other provider.
+pub(super) const BLUE: &str = "blue";
+/// Time in which the bridge finds a new service, and Nacos pushes a list.
+const CROSSING: Duration = secs(7);
+/// Time for which Nacos keeps what a silent node has exported, and for which a new connection removes no mirrored instance.
+const LINGERING: Duration = secs(30);
+
+/// Where a provider registers.
+#[derive(Clone, Copy, PartialEq)]
+enum Home {
+    West,
+    East,
+    Nacos,
 }
 
 struct Provider {
     service: String,
+    instance: Instance,
+    home: Home,
     /// Time in which a calm cluster notices its death.
     timeout: Duration,
     acknowledged: Option<Instant>,
@@ -37,15 +56,34 @@ struct Provider {
 pub(super) struct Ledger(RefCell<BTreeMap<String, Provider>>);
 
 impl Ledger {
-    pub(super) fn starts(&self, host: &str, service: &Service, timeout: Duration) {
+    pub(super) fn starts(&self, instance: &Instance, service: &Service, timeout: Duration) {
         let provider = Provider {
             service: service.name.clone(),
+            instance: instance.clone(),
+            home: Home::West,
             timeout,
             acknowledged: None,
             is_established: false,
             died: None,
         };
-        self.0.borrow_mut().insert(host.to_owned(), provider);
+        self.0.borrow_mut().insert(instance.ip.clone(), provider);
+    }
+
+    pub(super) fn starts_at_nacos(&self, instance: &Instance, service: &Service) {
+        self.starts_at(Home::Nacos, instance, service);
+    }
+
+    /// It stays for the whole run.
+    pub(super) fn starts_at_east(&self, instance: &Instance, service: &Service) {
+        self.starts_at(Home::East, instance, service);
+        self.acknowledge(&instance.ip);
+    }
+
+    fn starts_at(&self, home: Home, instance: &Instance, service: &Service) {
+        self.starts(instance, service, secs(0));
+        if let Some(provider) = self.0.borrow_mut().get_mut(&instance.ip) {
+            provider.home = home;
+        }
     }
 
     pub(super) fn acknowledge(&self, host: &str) {
@@ -67,25 +105,71 @@ impl Ledger {
         }
     }
 
+    /// Checks the whole list that a reader has at `now`. With a `cluster`, it has asked only for that.
+    pub(super) fn check_list(
+        &self,
+        timeline: &Timeline,
+        reader: Reader,
+        (service, cluster): (&Service, Option<&str>),
+        listed: &[Instance],
+        now: Instant,
+    ) -> Result<()> {
+        let values = |it: &Instance| (it.port, it.cluster.clone(), it.weight);
+        for instance in listed {
+            let registered = self.0.borrow().get(&instance.ip).map(|it| values(&it.instance));
+            ensure!(
+                registered == Some(values(instance)),
+                "has {instance:?}, but registered is {registered:?}"
+            );
+        }
+        let hosts = BTreeSet::from_iter(listed.iter().map(|it| it.ip.clone()));
+        // Nacos lists both copies of an exported instance while they differ.
+        ensure!(
+            hosts.len() == listed.len() || reader == Reader::AtNacos,
+            "has an address twice"
+        );
+        self.check(timeline, reader, (service, cluster), &hosts, now)
+    }
+
     /// Checks the hosts that a reader would have called at `now`.
     pub(super) fn check(
         &self,
         timeline: &Timeline,
         reader: Reader,
-        service: &Service,
+        (service, cluster): (&Service, Option<&str>),
         hosts: &BTreeSet<String>,
         now: Instant,
     ) -> Result<()> {
-        let is_remote = reader != Reader::Local;
-        let delay = if is_remote { STALE_AFTER } else { secs(0) };
-        let recovery = if is_remote { RECOVERY } else { secs(0) };
-        let may_lack =
-            reader == Reader::ToppedUp && timeline.limits.is_outage && timeline.is_within(RECOVERY);
+        let is_remote = matches!(reader, Reader::Remote | Reader::ToppedUp);
+        let is_down = timeline.limits.is_outage && timeline.is_within(RECOVERY);
         let mut result = Ok(());
         let providers = self.0.borrow();
-        for (host, provider) in providers.iter().filter(|(_, one)| one.service == service.name) {
+        let is_meant = |it: &Provider| {
+            it.service == service.name
+                && (it.home != Home::East || is_remote)
+                && cluster.is_none_or(|name| name == it.instance.cluster)
+        };
+        for host in hosts {
+            ensure!(
+                providers.get(host).is_some_and(is_meant),
+                "has {host}, which is none of its providers"
+            );
+        }
+        for (host, provider) in providers.iter().filter(|(_, one)| is_meant(one)) {
+            let crosses = (provider.home == Home::Nacos) != (reader == Reader::AtNacos);
+            let (delay, recovery) = match (is_remote, crosses) {
+                (true, _) => (STALE_AFTER, RECOVERY),
+                (_, true) => (CROSSING + timeline.limits.bridge_delay, RECOVERY),
+                _ => (secs(0), secs(0)),
+            };
+            let may_lack = is_down
+                && provider.home == Home::West
+                && (reader == Reader::ToppedUp || (reader == Reader::AtNacos && crosses));
             if let Some(died) = provider.died {
-                let limit = provider.timeout + timeline.limits.grace + delay;
+                let mut limit = provider.timeout + timeline.limits.grace + delay;
+                if crosses {
+                    limit = provider.timeout + LINGERING.max(delay);
+                }
                 let is_due = match reader {
                     Reader::ToppedUp => now > timeline.deadline(died, limit),
                     _ => timeline.is_due(died, limit, recovery, now),
@@ -100,8 +184,9 @@ impl Ledger {
                     (provider.is_established || timeline.is_due(since, delay, recovery, now)) && !may_lack;
                 ensure!(
                     !is_due || hosts.contains(host),
-                    "lacks {host}, registered at {}; has {hosts:?}",
-                    timeline.show(since)
+                    "lacks {host}, registered at {}; has {:.300}",
+                    timeline.show(since),
+                    format!("{hosts:?}")
                 );
             }
         }
@@ -109,11 +194,13 @@ impl Ledger {
     }
 }
 
-/// The hosts that an application calls.
-pub(super) fn usable(list: Option<List>) -> BTreeSet<String> {
+/// The instances that an application calls.
+pub(super) fn called(list: Option<List>) -> Vec<Instance> {
     let hosts = list.into_iter().flat_map(|list| list.hosts);
-    hosts
-        .filter(|host| host.healthy && host.enabled)
-        .map(|host| host.ip)
-        .collect()
+    hosts.filter(|host| host.healthy && host.enabled).collect()
+}
+
+/// Their hosts.
+pub(super) fn usable(list: Option<List>) -> BTreeSet<String> {
+    called(list).into_iter().map(|host| host.ip).collect()
 }

@@ -13,7 +13,7 @@ use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use super::failures::Failure;
-use super::features::FEATURES;
+use super::features::Feature;
 use super::judge::{Judge, Outcome};
 use super::stage::Stage;
 use super::timeline::{after, secs, until};
@@ -27,14 +27,19 @@ const AFTERMATH: Duration = secs(75);
 /// Ends the wait for features that hang.
 const PATIENCE: Duration = secs(120);
 
-/// Returns the outcomes in the order of [`FEATURES`].
-pub(super) async fn run(failure: &Failure, logs: &Path) -> Result<Vec<Outcome>> {
-    let stage = &Stage::start(failure.limits).await?;
-    let judges = FEATURES
+/// Returns the outcomes in the order of `features`.
+pub(super) async fn run(
+    features: &[Feature],
+    has_bridge: bool,
+    failure: &Failure,
+    logs: &Path,
+) -> Result<Vec<Outcome>> {
+    let stage = &Stage::start(failure.limits, has_bridge).await?;
+    let judges = features
         .iter()
         .map(|feature| Judge::new(feature.name, &stage.timeline));
     let judges = &Vec::from_iter(judges);
-    let features = FEATURES.iter().zip(judges).map(|(feature, judge)| async move {
+    let features = features.iter().zip(judges).map(|(feature, judge)| async move {
         if let Err(error) = (feature.run)(stage, judge).await {
             judge.fail("the feature", &format!("{error:#}"));
         }

@@ -19,6 +19,7 @@ use tempfile::NamedTempFile;
 use tokio::time::{sleep, timeout};
 
 use super::ledger::Ledger;
+use super::nacos::Nacos;
 use super::name_servers::{HOSTS, NameServers};
 use super::timeline::{Limits, Timeline, secs};
 
@@ -44,11 +45,17 @@ pub(super) struct Stage {
     pub(super) ledger: Ledger,
     pub(super) network: Namespaces,
     pub(super) name_servers: NameServers,
+    /// The other side of west, in the run with a bridge.
+    pub(super) nacos: Option<Nacos>,
 }
 
 impl Stage {
-    pub(super) async fn start(limits: Limits) -> Result<Self> {
+    pub(super) async fn start(limits: Limits, has_bridge: bool) -> Result<Self> {
         let name_servers = NameServers::start().await?;
+        let nacos = match has_bridge {
+            true => Some(Nacos::start().await?),
+            false => None,
+        };
         let network = Namespaces::read(isolation::MACHINES, 4)?;
         let (west, east) = tokio::try_join!(
             Site::start("west", &HOSTS[..N_MEMBERS], &network.all()[..N_MEMBERS]),
@@ -58,6 +65,9 @@ impl Stage {
         west.read(&east).await?;
         east.operate("fallbacks set --to public@west").await?;
         tokio::try_join!(east.has_current_lists(), west.has_current_lists())?;
+        if let Some(nacos) = &nacos {
+            nacos.bridge_to(&west, "").await?;
+        }
         let mut services = Vec::new();
         for owner in 0..N_MEMBERS {
             services.push(west.cluster.service_owned_by(owner, "orders").await?);
@@ -81,7 +91,25 @@ impl Stage {
             ledger: Ledger::default(),
             network,
             name_servers,
+            nacos,
         })
+    }
+
+    pub(super) fn nacos(&self) -> Result<&Nacos> {
+        self.nacos.as_ref().context("this run has no bridge")
+    }
+
+    /// Runs a command as an operator of west, at a node that works, and repeats it until it succeeds.
+    pub(super) async fn operate_in_failure(&self, command: &str) -> String {
+        for node in [1, 2].into_iter().cycle() {
+            let node = self.west.cluster.node((self.victim + node) % N_MEMBERS);
+            if let Ok(output) = output_of(node, command).await {
+                self.timeline.log(command);
+                return output;
+            }
+            sleep(secs(2)).await;
+        }
+        String::new()
     }
 
     pub(super) fn failing_node(&self) -> &Node {
@@ -184,6 +212,11 @@ impl Site {
             Ok(())
         })
         .await
+    }
+
+    /// The way of the user with a password to one node.
+    pub(super) fn http(&self, node: usize) -> &Http {
+        &self.http[node % self.http.len()]
     }
 
     /// Tries a request at each node in turn, as HTTP clients do.

@@ -27,16 +27,20 @@ pub(super) struct Limits {
     pub(super) grace: Duration,
     /// The failed node may serve old lists.
     pub(super) has_old_lists: bool,
-    /// The failed node may serve old configurations, and keeps its listeners for up to a minute.
+    /// The failed node may serve old configurations.
     pub(super) has_old_store: bool,
+    /// The failed node keeps answering, also over DNS, and keeps its listeners for up to a minute.
+    pub(super) keeps_serving: bool,
     /// An instance with heartbeats that has died during the failure may get one more timeout after it.
     pub(super) revives_dead: bool,
     /// No node serves until the repair.
     pub(super) is_outage: bool,
     /// After the hold, local lists lack instances until their providers have registered again.
     pub(super) loses_lists: bool,
-    /// A good rollout may pause until a person resumes it.
+    /// A rollout may pause until a person decides, because a node cannot tell a crash from a move.
     pub(super) pauses_rollouts: bool,
+    /// Further time for a change to cross the bridge, until other members have taken over.
+    pub(super) bridge_delay: Duration,
 }
 
 pub(super) struct Timeline {

@@ -432,7 +432,11 @@ fn operator_data(node: &Node, bucket: usize) -> Vec<Item> {
     found.retain(|op| !matches!(op, RowOp::Record { key, .. } if is_drain_record(key)));
     // The bridge writes these without regard to the limit for metadata, and one of them must not stop a restore.
     found.retain(|op| match op {
-        RowOp::Record { key, record: Some(record), .. } if is_passed_record(key) => node.records.write_rules().check_record(key, record).is_ok(),
+        RowOp::Record {
+            key,
+            record: Some(record),
+            ..
+        } if is_passed_record(key) => node.records.write_rules().check_record(key, record).is_ok(),
         _ => true,
     });
     for op in &mut found {

@@ -1,7 +1,9 @@
 //! The applications. Each feature sets itself up, tells its judge so, and then checks what it holds until the run ends.
 
+mod bridge;
 mod configurations;
 mod drain;
+mod operators;
 mod providers;
 mod readers;
 mod rollouts;
@@ -32,16 +34,40 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("HTTP providers", providers::ephemeral, providers::Protocol::Http),
     feature!("persistent instances by host name", providers::persistent),
     feature!("subscribers", readers::subscribers),
+    feature!("subscriber with a cluster filter", readers::filtered),
+    feature!("subscriber of a long list", readers::long_list),
+    feature!("UDP subscriber", readers::udp),
     feature!("DNS reader", readers::dns),
     feature!("remote subscriber", readers::remote),
     feature!("drained namespace", drain::callers),
     feature!("listeners", configurations::listeners),
     feature!("listeners with a secret", configurations::listeners_with_secret),
+    feature!("long polling", configurations::long_polls),
     feature!("new processes", configurations::new_processes),
     feature!("history of a key", configurations::key_history),
     feature!("bad rollout, shared addresses", rollouts::bad, rollouts::SHARED),
     feature!("the same with instances", rollouts::bad, rollouts::REGISTERED),
     feature!("the same with a supervisor", rollouts::bad, rollouts::SUPERVISED),
     feature!("the same at own addresses", rollouts::bad, rollouts::APART),
+    feature!("the same under a new leader", rollouts::bad_under_new_leader),
     feature!("good rollout", rollouts::good),
+    feature!("webhooks", operators::webhooks),
+    feature!("why", operators::why),
+    feature!("review", operators::review),
+];
+
+pub(super) const BRIDGE_FEATURES: &[Feature] = &[
+    feature!("gRPC providers", providers::ephemeral, providers::Protocol::Grpc),
+    feature!("HTTP providers", providers::ephemeral, providers::Protocol::Http),
+    feature!(
+        "providers at Nacos",
+        providers::ephemeral,
+        providers::Protocol::AtNacos
+    ),
+    feature!("persistent instance", bridge::persistent),
+    feature!("subscribers", readers::subscribers),
+    feature!("subscriber at Nacos", bridge::subscriber),
+    feature!("timed overrides", bridge::overrides),
+    feature!("listeners on both sides", configurations::listeners),
+    feature!("publisher at Nacos", configurations::listeners_of_nacos),
 ];

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
 use cluster_tests::http::{INSTANCE, joined};
-use cluster_tests::{Instance, Service};
+use cluster_tests::wait::try_eventually;
+use cluster_tests::{Http, Instance, Service};
 use futures_util::future::{join, join_all, pending};
 use reqwest::Method;
 use tokio::net::TcpListener;
@@ -13,7 +14,7 @@ use tokio::time::sleep;
 
 use super::readers::watch;
 use crate::combined::judge::Judge;
-use crate::combined::ledger::Reader;
+use crate::combined::ledger::{BLUE, Reader};
 use crate::combined::name_servers::{DATABASES, OWN_IP};
 use crate::combined::stage::{N_MEMBERS, Stage};
 use crate::combined::timeline::{after, secs, until};
@@ -31,21 +32,29 @@ const UNKNOWN_INSTANCE: i64 = 20404;
 pub(super) enum Protocol {
     Grpc = 1,
     Http = 2,
+    /// Over gRPC, at the other side of the bridge.
+    AtNacos = 6,
 }
 
 pub(super) async fn ephemeral(stage: &Stage, judge: &Judge<'_>, protocol: Protocol) -> Result<()> {
     let n_started = &Cell::new(0);
     let n_registered = &Cell::new(0);
+    let has_power = || stage.has_power.get() || matches!(protocol, Protocol::AtNacos);
     let succession = async |delay: Duration, lifetime: Duration| {
         sleep(delay).await;
         loop {
-            until(|| stage.has_power.get()).await;
+            until(has_power).await;
             let number = n_started.replace(n_started.get() + 1);
             let provider = Provider {
                 stage,
                 protocol,
                 service: &stage.services[number % N_MEMBERS],
-                instance: Instance::at(&format!("127.{}.0.{}", protocol as u8, number + 1), 8080),
+                instance: Instance::at(
+                    &format!("127.{}.0.{}", protocol as u8, number + 1),
+                    8080 + number as u16,
+                )
+                .weight(1.0 + (number % 4) as f64)
+                .cluster([BLUE, "DEFAULT"][number % 2]),
                 first_node: number / N_MEMBERS,
                 is_registered: Cell::new(false),
             };
@@ -57,7 +66,7 @@ pub(super) async fn ephemeral(stage: &Stage, judge: &Judge<'_>, protocol: Protoc
             tokio::select! {
                 _ = join(provider.live(), registration) => {}
                 () = sleep(lifetime) => {}
-                () = until(|| !stage.has_power.get()) => {}
+                () = until(|| !has_power()) => {}
             }
             stage.ledger.dies(&provider.instance.ip);
         }
@@ -99,18 +108,23 @@ impl Provider<'_> {
 
     async fn live(&self) {
         match self.protocol {
-            Protocol::Grpc => self.stay_connected().await,
+            Protocol::Grpc | Protocol::AtNacos => self.stay_connected().await,
             Protocol::Http => self.send_heartbeats().await,
         }
     }
 
     async fn stay_connected(&self) {
-        self.stage.ledger.starts(&self.instance.ip, self.service, secs(0));
-        let client = self
-            .stage
-            .west
-            .sdk_client(self.first_node, &self.instance.ip)
-            .await;
+        let Provider { stage, instance, .. } = self;
+        let client = match (&stage.nacos, self.protocol) {
+            (Some(nacos), Protocol::AtNacos) => {
+                stage.ledger.starts_at_nacos(instance, self.service);
+                nacos.sdk_client(&instance.ip).await
+            }
+            _ => {
+                stage.ledger.starts(instance, self.service, secs(0));
+                stage.west.sdk_client(self.first_node, &instance.ip).await
+            }
+        };
         while client.register(self.service, &self.instance).await.is_err() {
             sleep(secs(1)).await;
         }
@@ -125,7 +139,7 @@ impl Provider<'_> {
             instance,
             ..
         } = self;
-        stage.ledger.starts(&instance.ip, service, BEAT_TIMEOUT);
+        stage.ledger.starts(instance, service, BEAT_TIMEOUT);
         for first in self.first_node.. {
             let sent = stage.west.at_any_node(first, async |http| {
                 let http = http.with_agent("Nacos-Java-Client:v1.4.8");
@@ -171,27 +185,22 @@ pub(super) async fn persistent(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     .map(drop)
 }
 
-async fn register_database(stage: &Stage, service: &Service, host: &str) -> Result<TcpListener> {
+pub(super) async fn register_database(stage: &Stage, service: &Service, host: &str) -> Result<TcpListener> {
     /// Three failed checks, up to 5 s apart.
     const CHECK_TIMEOUT: Duration = secs(15);
     let port = TcpListener::bind((OWN_IP, 0)).await?;
-    let mut params = joined(
-        service,
-        Instance::at(host, port.local_addr()?.port()).row_params(),
-    );
+    let instance = Instance::at(host, port.local_addr()?.port());
+    let mut params = joined(service, instance.row_params());
     params.push(("ephemeral".into(), "false".into()));
-    stage.ledger.starts(host, service, CHECK_TIMEOUT);
-    stage
-        .west
-        .at_any_node(0, async |http| {
-            http.query(Method::POST, INSTANCE, &params).await?.ok()
-        })
-        .await?;
+    stage.ledger.starts(&instance, service, CHECK_TIMEOUT);
+    let register = async |http: &Http| http.query(Method::POST, INSTANCE, &params).await?.ok();
+    // A bridge passes it to a Nacos that has just started.
+    try_eventually(secs(60), || stage.west.at_any_node(0, &register)).await?;
     stage.ledger.acknowledge(host);
     Ok(port)
 }
 
-async fn accept_all(port: TcpListener) -> Result<()> {
+pub(super) async fn accept_all(port: TcpListener) -> Result<()> {
     loop {
         port.accept().await?;
     }

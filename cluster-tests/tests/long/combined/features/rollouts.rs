@@ -65,6 +65,21 @@ pub(super) async fn bad(stage: &Stage, judge: &Judge<'_>, layout: Layout) -> Res
     tokio::try_join!(during, afterwards).map(drop)
 }
 
+/// The leader is lost while one process holds the bad content. That crashes a second later, at a node that works.
+pub(super) async fn bad_under_new_leader(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
+    let mut fleet = Fleet::new(stage, judge, SHARED, 4).await?;
+    fleet.first_node = stage.bystander();
+    fleet.crashes_in_failure = true;
+    let rollout = async {
+        fleet.all_hold("old").await;
+        fleet.start("bad", json!({"wait": "10m"})).await;
+        until(|| fleet.contents.borrow().contains(&Some("bad".into()))).await;
+        judge.is_set_up.set(true);
+        fleet.see_it_taken_back().await
+    };
+    fleet.run_beside(rollout).await
+}
+
 /// The failure begins in its first step.
 pub(super) async fn good(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     let timeline = &stage.timeline;
@@ -93,7 +108,7 @@ pub(super) async fn good(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     fleet.run_beside(rollout).await
 }
 
-/// The processes of one configuration. All begin at the node that fails.
+/// The processes of one configuration.
 struct Fleet<'a> {
     stage: &'a Stage,
     judge: &'a Judge<'a>,
@@ -104,6 +119,10 @@ struct Fleet<'a> {
     /// `None` for a process that has ended for good.
     contents: RefCell<Vec<Option<String>>>,
     n_crashes: Cell<usize>,
+    /// The node at which all begin; by default the one that fails.
+    first_node: usize,
+    /// True when a process bears the bad content until the failure begins.
+    crashes_in_failure: bool,
 }
 
 impl<'a> Fleet<'a> {
@@ -119,6 +138,8 @@ impl<'a> Fleet<'a> {
             data_id,
             contents: RefCell::new(vec![Some(String::new()); N_PROCESSES]),
             n_crashes: Cell::new(0),
+            first_node: stage.victim,
+            crashes_in_failure: false,
         })
     }
 
@@ -152,9 +173,9 @@ impl<'a> Fleet<'a> {
             self.subnet,
             1 + number / layout.per_address
         );
-        let listener = stage.west.listener(stage.victim, &ip, data_id);
+        let listener = stage.west.listener(self.first_node, &ip, data_id);
         let registration = async {
-            let client = stage.west.sdk_client(stage.victim, &ip).await;
+            let client = stage.west.sdk_client(self.first_node, &ip).await;
             let instance = Instance::at(&ip, 8080 + u16::try_from(number).unwrap_or_default());
             while client.register(&Service::new(data_id), &instance).await.is_err() {
                 sleep(secs(1)).await;
@@ -167,6 +188,7 @@ impl<'a> Fleet<'a> {
                 sleep(TICK).await;
             }
             self.contents.borrow_mut()[number] = Some("bad".into());
+            until(|| !self.crashes_in_failure || stage.timeline.began.get().is_some()).await;
             sleep(secs(1)).await;
         };
         tokio::select! {
@@ -195,11 +217,28 @@ impl<'a> Fleet<'a> {
     async fn survive_bad_content(&self) -> Result<()> {
         self.all_hold("old").await;
         self.start("bad", json!({})).await;
+        self.see_it_taken_back().await
+    }
+
+    /// It must be withdrawn. It may pause only for a reason that `rollouts.md` gives for this failure.
+    async fn see_it_taken_back(&self) -> Result<()> {
         let rollout = self.stopped().await;
-        ensure!(
-            rollout["state"] == "withdrawn" || rollout["state"] == "paused",
-            "{rollout}"
-        );
+        let limits = self.stage.timeline.limits;
+        let may_pause = match rollout["finding"]["cause"].as_str() {
+            Some("absent") => limits.pauses_rollouts,
+            Some("journalGap" | "restored") => limits.is_outage,
+            _ => false,
+        };
+        if rollout["state"] != "withdrawn" {
+            ensure!(
+                may_pause && rollout["state"] == "paused",
+                "it is {}: {}",
+                rollout["state"],
+                rollout["finding"]
+            );
+            self.judge
+                .check_unless(true, &self.data_id, Err(anyhow!("needs a person")));
+        }
         self.all_hold("old").await;
         ensure!(self.n_crashes.get() > 0, "nobody has got the content: {rollout}");
         self.judge.check(&self.data_id, Ok(()));

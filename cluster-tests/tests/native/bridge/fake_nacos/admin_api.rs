@@ -119,7 +119,8 @@ fn write(data: &mut Data, method: &Method, path: &str, service: &str, sent: &Val
     let port = text(&sent["port"]).parse().ok();
     match (method.as_str(), path) {
         ("POST", "v1/ns/instance") => {
-            data.write_persistent(service, port?, Some(merged(persistent_row(port?), fields)))
+            let row = merged(persistent_row(port?), json!({"ip": sent["ip"]}));
+            data.write_persistent(service, port?, Some(merged(row, fields)));
         }
         ("DELETE", "v1/ns/instance") => data.write_persistent(service, port?, None),
         ("PATCH", "v1/ns/instance") | ("PUT", "v1/ns/health/instance") => data.set(service, port?, fields),

@@ -1,6 +1,7 @@
 //! What the nodes of the fake hold, all in the default namespace and group. Tests change it as operators of Nacos would.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use cluster_tests::Instance;
 use cluster_tests::client::merged;
@@ -77,6 +78,7 @@ pub(crate) struct Session {
     pub(super) batches: BTreeMap<String, Vec<Value>>,
     pub(super) subscribed: BTreeSet<String>,
     pub(crate) listened: BTreeSet<String>,
+    pub(super) last_request: Instant,
 }
 
 impl Session {
@@ -104,6 +106,8 @@ pub(crate) struct Data {
     pub(crate) gray: BTreeSet<String>,
     /// The address of a 1.x client that polls for all configurations.
     pub(crate) poller: Option<&'static str>,
+    /// True when clients read the last write at once.
+    pub(crate) has_no_cache: bool,
     /// The content before the last write.
     pub(super) cache: BTreeMap<String, Value>,
     pub(super) counter: usize,
@@ -183,6 +187,17 @@ impl Data {
         for service in gone.values().flat_map(|session| session.batches.keys()) {
             self.push_list(service);
         }
+    }
+
+    /// Ends the sessions that have sent nothing for 20 s, as Nacos does.
+    #[allow(dead_code)] // Only the long tests cut a network.
+    pub(crate) fn drop_silent(&mut self) {
+        let silent = self
+            .sessions
+            .iter()
+            .filter(|(_, it)| it.last_request.elapsed() > Duration::from_secs(20));
+        let silent = BTreeSet::from_iter(silent.map(|(peer, _)| *peer));
+        self.disconnect(|peer| silent.contains(peer));
     }
 
     pub(crate) fn content(&self, data_id: &str) -> Option<String> {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::sync::Arc;
+use std::time::Instant;
 
 use cluster_tests::Answer;
 use cluster_tests::client::merged;
@@ -43,6 +44,7 @@ pub(super) async fn respond(
                 batches: BTreeMap::new(),
                 subscribed: BTreeSet::new(),
                 listened: BTreeSet::new(),
+                last_request: Instant::now(),
             };
             let abilities = json!({"abilityTable": {"supportPersistentInstanceByGrpc": true}});
             data.lock()
@@ -87,9 +89,15 @@ fn handle(data: &mut Data, peer: Peer, kind: &str, body: &Value) -> Result<Value
         .sessions
         .get_mut(&peer)
         .ok_or((301, "Connection is unregistered."))?;
+    session.last_request = Instant::now();
     let (service, data_id) = (text(&body["serviceName"]), text(&body["dataId"]));
     match kind {
         "HealthCheckRequest" => {}
+        "InstanceRequest" => {
+            let row = (body["type"] == "registerInstance").then(|| body["instance"].clone());
+            session.batches.insert(service.into(), Vec::from_iter(row));
+            data.push_list(service);
+        }
         "BatchInstanceRequest" => {
             let rows = body["instances"].as_array().cloned().unwrap_or_default();
             if rows.iter().any(|row| {
@@ -109,11 +117,12 @@ fn handle(data: &mut Data, peer: Peer, kind: &str, body: &Value) -> Result<Value
         }
         "ServiceQueryRequest" => return Ok(data.service_info(service)),
         "ConfigQueryRequest" => {
-            return data
-                .cache
-                .get(data_id)
-                .cloned()
-                .ok_or((300, "config data not exist"));
+            let source = if data.has_no_cache {
+                &data.stored.configurations
+            } else {
+                &data.cache
+            };
+            return source.get(data_id).cloned().ok_or((300, "config data not exist"));
         }
         "ConfigBatchListenRequest" => {
             let mut known = body["configListenContexts"]

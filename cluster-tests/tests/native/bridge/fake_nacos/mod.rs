@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use cluster_tests::eventually;
-use cluster_tests::ports::Block;
+use cluster_tests::ports::{Block, Place};
 use http::{Request, Response};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
@@ -46,15 +46,21 @@ const SAMPLING_TIMES: [(&str, Duration); 2] = [
 
 pub(crate) struct FakeNacos {
     data: Arc<Mutex<Data>>,
-    addresses: Block,
+    places: [Place; 2],
+    /// Keeps other tests from the places.
+    _claim: Option<Block>,
     /// The tasks of each node.
     nodes: Vec<JoinSet<()>>,
 }
 
 impl FakeNacos {
     pub(crate) async fn start() -> Result<Self> {
-        let addresses = Block::claim(2);
-        let members = [0, 1].map(|node| addresses.place(node).address()).into();
+        let claim = Block::claim(2);
+        Self::start_at([0, 1].map(|node| claim.place(node).clone()), Some(claim)).await
+    }
+
+    pub(crate) async fn start_at(places: [Place; 2], claim: Option<Block>) -> Result<Self> {
+        let members = places.iter().map(Place::address).collect();
         let data = Arc::new(Mutex::new(Data {
             members,
             version: "2.5.1",
@@ -62,7 +68,8 @@ impl FakeNacos {
         }));
         let mut nacos = FakeNacos {
             data,
-            addresses,
+            places,
+            _claim: claim,
             nodes: vec![JoinSet::new(), JoinSet::new()],
         };
         nacos.start_node(0).await?;
@@ -71,7 +78,7 @@ impl FakeNacos {
     }
 
     pub(super) async fn start_node(&mut self, node: usize) -> Result<()> {
-        let place = self.addresses.place(node);
+        let place = &self.places[node];
         for address in [place.http(), place.grpc()] {
             // A child process that another test is starting has a copy of the former socket for a moment.
             let bind = || async move { Ok(TcpListener::bind(address).await?) };
@@ -96,16 +103,16 @@ impl FakeNacos {
     }
 
     pub(crate) fn url(&self, node: usize) -> String {
-        format!("http://{}/nacos", self.addresses.place(node).address())
+        format!("http://{}/nacos", self.places[node].address())
     }
 
     pub(super) fn grpc_address(&self, node: usize) -> SocketAddr {
-        self.addresses.place(node).grpc()
+        self.places[node].grpc()
     }
 
     /// An address of this Nacos at which nothing listens.
     pub(super) fn closed_address(&self) -> String {
-        self.addresses.place(1).peer().to_string()
+        self.places[1].peer().to_string()
     }
 
     pub(crate) fn data(&self) -> MutexGuard<'_, Data> {
