@@ -87,19 +87,27 @@ test('a namespace is drained after a dry run, and returns @long', async ({ page,
   const drain = rowsOf(page, 'Drains').filter({ hasText: namespace });
   await drain.getByRole('button', { name: 'Drain', exact: true }).click();
   await expect(dialog).toContainText('1 service would move, and 1 would stay');
+  await expect(dialog).toContainText(/from 1 instance of this cluster .* to 1 instance of west/);
   await expect(rowsOf(dialog, 'Services that stay')).toContainText(['no usable instance in cluster DEFAULT']);
   await expectOnlyText(page, 'name');
   await user.checkAccessibility();
   await dialog.getByRole('button', { name: 'Drain', exact: true }).click();
   await expect(drain).toContainText('Drained until');
+  await expect(drain).toContainText('Calls still arrive: 1 service');
+  await expectOnlyText(page, 'name');
   await rowsOf(page, 'Services that borrow now').getByRole('link', { name: 'orders' }).click();
   await expect(page.getByText(`${namespace} is drained`)).toBeVisible();
 
   await sideLink(page, 'Overview').click();
   await page.getByRole('link', { name: `${namespace} is drained` }).click();
+  remote.close();
+  await expect(drain).toContainText(/Calls still arrive: 2 services.*orders/);
   await drain.getByRole('button', { name: 'End drain' }).click();
   await dialog.getByRole('button', { name: 'End drain' }).click();
   await expect(drain).toContainText('Not drained');
   await expect(page.getByText('Nothing is borrowed now')).toBeVisible();
-  remote.close();
+
+  await user.open({ path: '/administration?tab=audit&text=drain' });
+  const dryRuns = rowsOf(page, 'Audit log').filter({ hasText: 'Dry run' });
+  await expect(dryRuns.first()).toContainText(`namespace: ${namespace}`);
 });

@@ -6,6 +6,8 @@ import { call, type Schema } from '@/api/client';
 import { fetchAll, usePagedList } from '@/api/paged-list';
 import { keyIn } from '@/app/url-state';
 import { useMessages } from '@/i18n/messages';
+import { useNamespaceName } from '@/session/namespace';
+import { Tag } from '@/ui/Badge';
 import { CsvButton } from '@/ui/download';
 import { FilterField } from '@/ui/FilterField';
 import { choicesOf, SelectField } from '@/ui/fields';
@@ -33,6 +35,7 @@ export function AuditTab() {
   const t = useMessages(messages);
   const [params, setParams] = useAdministrationParams();
   const { text, who } = params;
+  const nameOf = useNamespaceName();
   const isNarrow = useIsNarrow();
   const query = {
     text,
@@ -88,14 +91,21 @@ export function AuditTab() {
             ),
           },
           { header: t.who, width: 150, secondary: true, cell: (row) => <SafeText>{row.who}</SafeText> },
-          { header: t.call, cell: (row) => <SafeText mono>{row.call}</SafeText> },
+          {
+            header: t.call,
+            cell: (row) => (
+              <>
+                <SafeText mono>{row.call}</SafeText> {row.parameters.dryRun === 'true' && <Tag>{t.dryRun}</Tag>}
+              </>
+            ),
+          },
           {
             header: t.subject,
             wrap: true,
             secondary: true,
             cell: (row) => (
               <SafeText mono limit={300}>
-                {subjectOf(row)}
+                {subjectOf(row, nameOf)}
               </SafeText>
             ),
           },
@@ -107,10 +117,11 @@ export function AuditTab() {
   );
 }
 
-/** The subject of each change of accounts is `users`, and only a parameter says which. */
-function subjectOf({ subject, parameters }: Entry): string {
-  const account = subject === 'users' && (parameters.name ?? parameters.username ?? parameters.role);
-  return account ? `${subject}: ${account}` : subject;
+/** The subjects `users` and `cluster` say which permission a change needs. Only a parameter names its object. */
+function subjectOf({ call, subject, parameters }: Entry, nameOf: (id: string) => string): string {
+  if (call.endsWith('/v1/drain') && parameters.namespace) return `namespace: ${nameOf(parameters.namespace)}`;
+  const name = subject === 'users' && (parameters.name ?? parameters.username ?? parameters.role);
+  return name ? `${call.endsWith('/v1/site') ? 'site' : subject}: ${name}` : subject;
 }
 
 /** Entries have no id, and a node may write several in one millisecond. */

@@ -12,6 +12,7 @@ import { ErrorNotice } from '@/ui/states';
 import { Table } from '@/ui/Table';
 import { Time } from '@/ui/Time';
 import { DrainDialog, EndDrainDialog } from './drain-dialogs';
+import { CallsOfDrain, DrainVerdict } from './drained-calls';
 import { siteMessages } from './messages';
 import { useDrains } from './polling';
 import { useRules } from './RuleTable';
@@ -34,9 +35,12 @@ export function DrainTable({ readers }: { readers: Schema['SiteReader'][] }): Re
   if (linked.size === 0) return null;
   const state = (namespace: string): ReactNode =>
     ends.has(namespace) ? (
-      <StateBadge tone="info">
-        {t.drainedUntil} <Time value={ends.get(namespace)} exact />
-      </StateBadge>
+      <>
+        <StateBadge tone="info">
+          {t.drainedUntil} <Time value={ends.get(namespace)} exact />
+        </StateBadge>{' '}
+        <DrainVerdict namespace={namespace} />
+      </>
     ) : (
       <span className="muted">{t.serving}</span>
     );
@@ -65,6 +69,9 @@ export function DrainTable({ readers }: { readers: Schema['SiteReader'][] }): Re
           { header: common.actions, align: 'end', cell: actions },
         ]}
       />
+      {[...ends.keys()].map((namespace) => (
+        <CallsOfDrain key={namespace} namespace={namespace} />
+      ))}
       {draining && <DrainDialog namespace={draining} onClose={() => setDraining(undefined)} />}
       {ending && <EndDrainDialog namespace={ending} onClose={() => setEnding(undefined)} />}
     </Section>

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { formatNumber, language, useMessages } from '@/i18n/messages';
 import { formatDuration } from '@/i18n/time';
+import { useNamespaceName } from '@/session/namespace';
 import { StateBadge } from '@/ui/Badge';
 import { commonMessages } from '@/ui/messages';
 import { Section } from '@/ui/Page';
@@ -20,7 +21,10 @@ export function LinkState({ state }: { state: Schema['SiteState'] }): ReactNode 
 export function LinkTable({ sites }: { sites: Schema['Site'][] }): ReactNode {
   const t = useMessages(siteMessages);
   const common = useMessages(commonMessages);
-  const rows = sites.flatMap(({ name, lists }) => lists.map((row) => ({ ...row, source: `${row.namespace}@${name}` })));
+  const nameOf = useNamespaceName();
+  const rows = sites.flatMap(({ name, lists }) =>
+    lists.map((row) => ({ ...row, site: name, source: `${nameOf(row.namespace)}@${name}` })),
+  );
   if (rows.length === 0) return null;
   // Nodes normally say the same, so each text stands once.
   const remarks = rows.flatMap(({ source, lastError, skipped, skippedCount }) => [
@@ -38,7 +42,7 @@ export function LinkTable({ sites }: { sites: Schema['Site'][] }): ReactNode {
         wrap
         label={t.links}
         rows={rows}
-        rowKey={(row) => `${row.source} ${row.node}`}
+        rowKey={(row) => `${row.namespace}@${row.site} ${row.node}`}
         columns={[
           { header: t.source, cell: (row) => <SafeText>{row.source}</SafeText> },
           { header: common.node, cell: (row) => <SafeText mono>{row.node}</SafeText> },

@@ -4,6 +4,7 @@ import { call, type Schema } from '@/api/client';
 import { type PagedList, usePagedList } from '@/api/paged-list';
 import { labelOf, placeOf } from '@/features/fallbacks/rules';
 import { formatNumber, useMessages } from '@/i18n/messages';
+import { useNamespaceName } from '@/session/namespace';
 import { StateBadge } from '@/ui/Badge';
 import { ListTable } from '@/ui/ListTable';
 import { commonMessages } from '@/ui/messages';
@@ -20,6 +21,9 @@ export function useRules(): PagedList<Schema['Fallback']> {
 export function RuleTable({ sites }: { sites: Schema['Site'][] }): ReactNode {
   const t = useMessages(siteMessages);
   const common = useMessages(commonMessages);
+  const nameOf = useNamespaceName();
+  const named = (source: Schema['FallbackSource']): string =>
+    placeOf({ ...source, namespace: nameOf(source.namespace) });
   const isKnown = ({ site, namespace }: Schema['FallbackSource']): boolean =>
     !site || sites.some(({ name, namespaces }) => name === site && namespaces.includes(namespace));
   return (
@@ -38,7 +42,7 @@ export function RuleTable({ sites }: { sites: Schema['Site'][] }): ReactNode {
             header: t.sources,
             cell: ({ sources }) => (
               <>
-                <SafeText>{sources.map(placeOf).join(', ') || t.noSource}</SafeText>{' '}
+                <SafeText>{sources.map(named).join(', ') || t.noSource}</SafeText>{' '}
                 {!sources.every(isKnown) && <StateBadge tone="bad">{t.unknownSite}</StateBadge>}
               </>
             ),

@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
+import { useNamespaceName } from '@/session/namespace';
 import { useSession } from '@/session/session';
 import { Tag } from '@/ui/Badge';
 import { SafeText } from '@/ui/SafeText';
@@ -35,9 +36,10 @@ function Arrow({ children }: { children: ReactNode }): ReactNode {
 }
 
 function Namespace({ id, remark }: { id: string; remark?: string | false }): ReactNode {
+  const nameOf = useNamespaceName();
   return (
     <span>
-      <SafeText>{id}</SafeText> {remark && <Tag>{remark}</Tag>}
+      <SafeText>{nameOf(id)}</SafeText> {remark && <Tag>{remark}</Tag>}
     </span>
   );
 }

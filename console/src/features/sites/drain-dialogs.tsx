@@ -3,13 +3,12 @@ import { type ReactNode, useMemo, useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { usePreview } from '@/api/preview';
 import { useMessages } from '@/i18n/messages';
+import { useSession } from '@/session/session';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { choicesOf, Segmented } from '@/ui/fields';
-import { nameKey, QualifiedName } from '@/ui/links';
-import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
-import { Banner, ErrorNotice, MissingNodes, Skeleton } from '@/ui/states';
-import { Table } from '@/ui/Table';
+import { Banner, ErrorNotice, Skeleton } from '@/ui/states';
+import { RemainingCalls, useDrainedCalls } from './drained-calls';
 import { siteMessages } from './messages';
 
 interface Props {
@@ -17,32 +16,17 @@ interface Props {
   onClose: () => void;
 }
 
-function DryRun({ report }: { report: Schema['DrainReport'] }): ReactNode {
+function DryRun({ calls }: { calls: Schema['DrainedCalls'] }): ReactNode {
   const t = useMessages(siteMessages);
-  const common = useMessages(commonMessages);
-  const { movingCount, stayingCount, staying, olderReaders } = report;
+  const { cluster } = useSession();
+  const { movingCount, stayingCount, ruleCount, instancesHere, instancesThere, sites } = calls;
   return (
     <>
-      <Banner tone={stayingCount > 0 ? 'warning' : 'info'}>{t.outcome(movingCount, stayingCount)}</Banner>
-      <MissingNodes missing={report.missing} />
-      {olderReaders.length > 0 && (
-        <Banner tone="warning">
-          <SafeText>{t.olderReaders(olderReaders.map((reader) => reader.address).join(', '))}</SafeText>
-        </Banner>
-      )}
-      {staying.length > 0 && (
-        <Table
-          wrap
-          label={t.staying}
-          rows={staying}
-          rowKey={(row) => nameKey(row.service)}
-          footer={stayingCount > staying.length && common.rowCount(staying.length, stayingCount)}
-          columns={[
-            { header: common.service, cell: (row) => <QualifiedName name={row.service} /> },
-            { header: t.reason, cell: (row) => <SafeText>{t.reasons[row.reason](row.clusters.join(', '))}</SafeText> },
-          ]}
-        />
-      )}
+      <Banner tone={stayingCount + ruleCount > 0 ? 'warning' : 'info'}>
+        {t.outcome(movingCount, stayingCount)}{' '}
+        {movingCount > 0 && <SafeText>{t.exchange(instancesHere, cluster, instancesThere, sites.join(', '))}</SafeText>}
+      </Banner>
+      <RemainingCalls calls={calls} />
     </>
   );
 }
@@ -56,6 +40,7 @@ export function DrainDialog({ namespace, onClose }: Props): ReactNode {
       [namespace, duration],
     ),
   );
+  const { data: calls, error: callsError } = useDrainedCalls(namespace);
   return (
     <ActionDialog
       title={t.drain}
@@ -67,8 +52,8 @@ export function DrainDialog({ namespace, onClose }: Props): ReactNode {
     >
       <p className="muted">{t.drainHint}</p>
       <Segmented label={t.duration} value={duration} choices={choicesOf(t.durations)} onChange={setDuration} />
-      <ErrorNotice error={error} onRetry={retry} />
-      {data ? <DryRun report={data} /> : !error && <Skeleton />}
+      <ErrorNotice error={error ?? callsError} onRetry={retry} />
+      {data && calls ? <DryRun calls={calls} /> : !(error || callsError) && <Skeleton />}
     </ActionDialog>
   );
 }

@@ -6,6 +6,7 @@ import { useNamespaceName } from '@/session/namespace';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { Time } from '@/ui/Time';
+import { DrainVerdict } from './drained-calls';
 import { siteMessages } from './messages';
 import { useDrains } from './polling';
 
@@ -14,7 +15,8 @@ export function DrainNote({ namespace, until }: Schema['Drain']): ReactNode {
   const nameOf = useNamespaceName();
   return (
     <>
-      <SafeText>{t.drainNote(nameOf(namespace))}</SafeText> <Time value={until} exact />
+      <SafeText>{t.drainNote(nameOf(namespace))}</SafeText> <Time value={until} exact />{' '}
+      <DrainVerdict namespace={namespace} />
     </>
   );
 }

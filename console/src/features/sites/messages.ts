@@ -47,6 +47,14 @@ export const siteMessages = defineMessages({
     durations: { '10m': '10 min', '1h': '1 h', '4h': '4 h', '1d': '1 day', '7d': '7 days' },
     outcome: (moving: number, staying: number) =>
       `${plural(moving, 'service')} would move, and ${formatNumber(staying)} would stay here.`,
+    exchange: (here: number, cluster: string, there: number, sites: string) =>
+      `Calls go from ${plural(here, 'instance')} of this cluster (${cluster}) to ${plural(there, 'instance')} of ${sites}.`,
+    mayStop: 'No calls arrive; the instances may be stopped',
+    callsUnknown: 'Calls may still arrive',
+    stillCalled: (services: number, rules: number) =>
+      `Calls still arrive: ${[services && plural(services, 'service'), rules && plural(rules, 'rule')].filter(Boolean).join(', ')}`,
+    lendingRule: (rule: string, count: number, names: string) =>
+      `The rule ${rule} still sends calls here, to ${plural(count, 'service')} (${names}). Give it a source at another site.`,
     staying: 'Services that stay',
     reason: 'Why it stays',
     reasons: {
@@ -99,6 +107,14 @@ export const siteMessages = defineMessages({
     duration: '从现在起持续',
     durations: { '10m': '10 分钟', '1h': '1 小时', '4h': '4 小时', '1d': '1 天', '7d': '7 天' },
     outcome: (moving, staying) => `${formatNumber(moving)} 个服务将转移，${formatNumber(staying)} 个将留在此处。`,
+    exchange: (here, cluster, there, sites) =>
+      `调用将从本集群（${cluster}）的 ${formatNumber(here)} 个实例转到 ${sites} 的 ${formatNumber(there)} 个实例。`,
+    mayStop: '已无调用到达，可以停止实例',
+    callsUnknown: '可能仍有调用到达',
+    stillCalled: (services, rules) =>
+      `仍有调用到达：${[services && `${formatNumber(services)} 个服务`, rules && `${formatNumber(rules)} 条规则`].filter(Boolean).join('、')}`,
+    lendingRule: (rule, count, names) =>
+      `规则 ${rule} 仍将调用发往此处的 ${formatNumber(count)} 个服务（${names}）。请为其添加其他站点的来源。`,
     staying: '留在此处的服务',
     reason: '留下的原因',
     reasons: {
