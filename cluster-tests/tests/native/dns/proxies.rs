@@ -10,14 +10,14 @@ use cluster_tests::cluster::SOON;
 use cluster_tests::daemon::Daemon;
 use cluster_tests::speed::deadline;
 use cluster_tests::wait::PAUSE;
-use cluster_tests::{Cluster, Instance, Node, SdkClient, Service, always, eventually};
+use cluster_tests::{Cluster, Instance, LinkState, Node, SdkClient, Service, always, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::programs::{beside, documented, unbound};
+use super::programs::{beside, dig, documented, unbound};
 use super::with_dns;
 
 /// The instances are at the hosts from this one on.
@@ -209,5 +209,42 @@ async fn haproxy_keeps_its_servers_when_answers_are_cut() -> Result<()> {
     })
     .await;
     ensure!(!haproxy.log().contains("DOWN"), "{}", haproxy.log());
+    Ok(())
+}
+
+#[tokio::test]
+async fn haproxy_avoids_a_node_that_is_cut_off_until_it_is_the_last_one() -> Result<()> {
+    let cluster = with_dns(3).proxied().start().await;
+    let address = SocketAddr::new(beside(&cluster, 82)?, 8600);
+    let (listen, port) = (
+        address.to_string(),
+        format!("port {}", cluster.node(0).http_address().port()),
+    );
+    let settings = documented(
+        "cfg",
+        &cluster,
+        &[("127.0.0.1:8600", &listen), ("port 8848", &port)],
+    )?;
+    let settings = format!("global\n maxconn 64\n nbthread 1\n{settings}");
+    let _haproxy = Daemon::start("haproxy", &["-db", "-f"], &settings, address).await?;
+    let all_answers_are = async |ip: &str| {
+        eventually(ip, 6 * SOON, || async {
+            for _ in 0..6 {
+                dig(address, "orders.nacos +tcp")
+                    .await?
+                    .expect("NOERROR", &[ip])?;
+            }
+            Ok(())
+        })
+        .await;
+    };
+    let (provider, orders) = (cluster.node(1).client().await?, Service::new("orders"));
+    provider.register(&orders, &Instance::at("10.1.0.1", 80)).await?;
+    cluster.eventually_listed(&orders, &["10.1.0.1:80"]).await;
+    cluster.links().set_around(0, LinkState::Paused);
+    provider.register(&orders, &Instance::at("10.1.0.2", 80)).await?;
+    all_answers_are("10.1.0.2").await;
+    cluster.nodes()[1..].iter().for_each(Node::kill);
+    all_answers_are("10.1.0.1").await;
     Ok(())
 }

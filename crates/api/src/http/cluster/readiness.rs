@@ -18,7 +18,7 @@ handlers! {
     CONSOLE_STATE: now console_state -> Json, "Returns version, port and functions of this server";
     UP: now up -> Text, "Succeeds while the process runs";
     LIVENESS: now liveness -> Done, "Succeeds while the process runs";
-    READINESS: now readiness -> Done, "Succeeds while this node serves", optional "failIfDrained";
+    READINESS: now readiness -> Done, "Succeeds while this node serves", optional "failIfDrained failIfUnconfirmed";
 }
 
 /// GET liveness: always succeeds.
@@ -30,11 +30,13 @@ fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 500 in v1, and 503 in v2 and v3, while the node does not serve. With `failIfDrained`, also while it refuses new clients for
-/// a drain.
+/// a drain. With `failIfUnconfirmed`, also while it is cut off from most members.
 fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let reasons = app.exec().node().unready_reasons();
-    let is_drained = params.flag(&["failIfDrained"], false)? && app.exec().node().door.is_drained();
-    if reasons.is_empty() && !is_drained {
+    let node = app.exec().node();
+    let is_drained = params.flag(&["failIfDrained"], false)? && node.door.is_drained();
+    let is_unconfirmed = params.flag(&["failIfUnconfirmed"], false)? && !node.is_confirmed();
+    if reasons.is_empty() && !is_drained && !is_unconfirmed {
         return Ok(alive(params.api()));
     }
     let status = match params.api() {
@@ -42,7 +44,11 @@ fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         Api::V2 | Api::V3 => StatusCode::SERVICE_UNAVAILABLE,
     };
     let reasons = match reasons.is_empty() {
-        true => Some(HeaderValue::from_static("drained")),
+        true => Some(HeaderValue::from_static(if is_drained {
+            "drained"
+        } else {
+            "unconfirmed"
+        })),
         false => HeaderValue::try_from(UnreadyReason::join(&reasons)).ok(),
     };
     Err(HttpFailure {

@@ -53,6 +53,7 @@ pub(super) static PARAMS: &[(&str, &str, Kind, &str)] = &[
     ("ephemeral", "true for ephemeral instances, false for persistent ones", Kind::Truth, "true"),
     ("expr", "Part of the name of a service", Kind::Text, "ord"),
     ("failIfDrained", "Also fail while a drain keeps new clients away", Kind::Truth, "false"),
+    ("failIfUnconfirmed", "Also fail while the node is cut off from most members", Kind::Truth, "false"),
     ("groupName", "Group of the service. Default: DEFAULT_GROUP", Kind::Text, "DEFAULT_GROUP"),
     ("groupNameParam", "Regular expression for the group", Kind::Text, "DEFAULT"),
     ("hasIpCount", "Leave out services without instances", Kind::Truth, "false"),
