@@ -75,6 +75,42 @@ async fn a_hanging_or_dead_member_is_named_and_overrides_outlive_every_process()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_timed_override_ends_although_its_note_is_restored_before_it() -> Result<()> {
+    let cluster = Cluster::builder(1).launch();
+    cluster.ready().await;
+    let (api, http) = (Api::of(cluster.node(0)), cluster.node(0).operator());
+    let service = Service::unique("orders");
+    let instance = Instance::at("10.28.14.1", 80).patient();
+    http.register(&service, &instance).await?.ok()?;
+    let at = format!("instances?{}&ip=10.28.14.1", named(&service));
+    patch(&api, &at, json!({"action": "disable", "duration": "11s"})).await?;
+    let backup = eventually("a backup", SOON, || async {
+        Ok(http.call("GET /rollcall/backup").await?.with_status(200)?.text)
+    })
+    .await;
+    let is_listed = || async { http.list(&service).await?.expect(&["10.28.14.1:80"]) };
+    ensure!(is_listed().await.is_err());
+    eventually("the end", 6 * SOON, is_listed).await;
+
+    let (notes, overrides): (Vec<_>, Vec<_>) = backup
+        .lines()
+        .filter(|line| line.contains("10.28.14.1"))
+        .partition(|line| line.contains("until"));
+    ensure!((notes.len(), overrides.len()) == (1, 1), "{backup}");
+    let restore = async |line: &str| {
+        let request = http.request(Method::POST, "/rollcall/backup");
+        http.send(request.form(&[("lines", line)])).await?.ok()
+    };
+    restore(notes[0]).await?;
+    // The parts of a large backup come with such pauses.
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    restore(overrides[0]).await?;
+    eventually("the second end", 2 * SOON, is_listed).await;
+    Ok(())
+}
+
 /// Three members, of which only the first runs this release.
 async fn with_two_former_members() -> Result<Cluster> {
     let former = EarlierRelease::Former.program()?;

@@ -9,7 +9,7 @@
 
 use rollcall_api_types::naming::OverrideKey;
 use rollcall_api_types::{ApiError, Span, Time};
-use rollcall_core::registry::{self, Override, Record, RecordKey};
+use rollcall_core::registry::{self, Override, Record, RecordKey, RowOp};
 use rollcall_core::{Limit, Millis, Now, ServiceKey};
 use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_node::{Node, NodeError, Turn};
@@ -133,6 +133,14 @@ impl Note {
     pub(super) fn has_passed(&self, node: &Node, time: Time, delay: u64, now: Now) -> bool {
         let time = Millis(time.0) + Millis(delay);
         node.registry().has_come(&record_key(&self.about), time, now)
+    }
+
+    /// When this note was written. For a restored one, that is the time of the restore.
+    pub(super) fn written(&self, node: &Node) -> Time {
+        match node.registry().record_op(&record_key(&self.about)) {
+            Some(RowOp::Record { stamp, .. }) => Time(stamp.millis().0),
+            _ => self.intent.since,
+        }
     }
 
     /// The stored note about a target, whether it still counts or not.

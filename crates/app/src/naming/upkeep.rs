@@ -35,7 +35,7 @@ const EXPIRY_ROUNDS: usize = 4;
 /// that knows no notes.
 const OWNER_FIRST: u64 = 3_000;
 
-/// Milliseconds for which a new note may lack its override, which is still on its way.
+/// Milliseconds for which a new or restored note may lack its override, which is still on its way.
 const NEW_NOTE: u64 = 10_000;
 
 /// Largest number of notes that one round handles.
@@ -103,7 +103,7 @@ fn end_overrides(exec: &Executor, round: usize) {
                 .intent
                 .until
                 .is_some_and(|until| note.has_passed(node, until, delay, now)),
-            false => note.has_passed(node, note.intent.since, NEW_NOTE + delay, now),
+            false => note.has_passed(node, note.written(node), NEW_NOTE + delay, now),
         };
         is_due.then_some((target, note, counts))
     });
