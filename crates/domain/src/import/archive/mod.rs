@@ -111,7 +111,12 @@ pub struct Entries<'a, R> {
     root: &'a str,
     metadata: &'a mut Metadata,
     bounds: Bounds,
+    /// What is left of [`STATEMENTS`].
+    n_statements: usize,
 }
+
+/// Largest number of SQL statements that are read in all files together, to learn whether one is a dump.
+const STATEMENTS: usize = 10_000;
 
 impl<R: Read + Seek> Archive<R> {
     /// Reads the directory and the metadata.
@@ -188,6 +193,7 @@ impl<R: Read + Seek> Archive<R> {
             root: &self.root,
             metadata: &mut self.metadata,
             bounds: self.bounds,
+            n_statements: STATEMENTS,
         })
     }
 }
@@ -224,7 +230,9 @@ impl<R: Read + Seek> Entries<'_, R> {
         }
         let bytes = unpack(self.files, entry, self.bounds.content, &mut self.bounds.all);
         match bytes.and_then(|bytes| content_of(bytes).map_err(|_| Fault::NoText(path.clone()))) {
-            Ok(content) if is_listed.is_none() && dump::has_configurations(&content) => {
+            Ok(content)
+                if is_listed.is_none() && dump::has_configurations(&content, &mut self.n_statements) =>
+            {
                 unknown(Unknown::Unreadable(Fault::Dump(path)))
             }
             Err(Fault::TooLarge(..) | Fault::NoText(_)) if is_listed.is_none() && paths::is_sql(&path) => {

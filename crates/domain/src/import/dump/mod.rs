@@ -426,13 +426,23 @@ impl Survey {
 }
 
 /// Whether a text is a dump with a row of configurations.
-pub(super) fn has_configurations(text: &str) -> bool {
-    let mut rows = Rows::new(text.as_bytes(), Reading::BySigns);
-    ["config_info", "CONFIG_INFO"]
+///
+/// It reads only the first statements, and takes their number from `budget`. Dumps have their configurations near the start.
+pub(super) fn has_configurations(text: &str, budget: &mut usize) -> bool {
+    const STATEMENTS: usize = 1_000;
+    let (mut rows, n_allowed) = (
+        Rows::new(text.as_bytes(), Reading::BySigns),
+        STATEMENTS.min(*budget),
+    );
+    rows.n_pieces_left = n_allowed;
+    let is_dump = ["config_info", "CONFIG_INFO"]
         .iter()
         .any(|name| text.contains(name))
-        && std::iter::from_fn(|| rows.next().ok()?)
-            .any(|change| matches!(change, Change::Insert(row) if row.table() == Some(Table::Configurations)))
+        && std::iter::from_fn(|| rows.next().ok()?).any(
+            |change| matches!(change, Change::Insert(row) if row.table() == Some(Table::Configurations)),
+        );
+    *budget -= n_allowed - rows.n_pieces_left;
+    is_dump
 }
 
 /// The name of a configuration of a dump in reports.

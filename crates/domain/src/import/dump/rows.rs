@@ -116,6 +116,8 @@ pub(super) struct Rows<R> {
     pub(super) created: HashMap<(Option<String>, Table), Vec<String>>,
     /// The table to which the next rows belong; `None` for one of another program.
     current: Option<Arc<Target>>,
+    /// The number of statements and rows after which the rest is not read.
+    pub(super) n_pieces_left: usize,
 }
 
 impl<R: Read> Rows<R> {
@@ -125,6 +127,7 @@ impl<R: Read> Rows<R> {
             database: None,
             created: HashMap::new(),
             current: None,
+            n_pieces_left: usize::MAX,
         }
     }
 
@@ -134,7 +137,10 @@ impl<R: Read> Rows<R> {
 
     /// The next change; `None` at the end of the dump.
     pub(super) fn next(&mut self) -> io::Result<Option<Change>> {
-        while let Some(piece) = self.splitter.next()? {
+        while self.n_pieces_left > 0
+            && let Some(piece) = self.splitter.next()?
+        {
+            self.n_pieces_left -= 1;
             let (line, has_backslash) = (piece.line, piece.has_backslash);
             let found = match piece.kind {
                 Kind::Statement | Kind::InsertHead => self.statement(piece),

@@ -23,6 +23,16 @@ fn shown(dump: impl AsRef<[u8]>) -> Vec<String> {
 }
 
 #[test]
+fn only_the_first_statements_say_whether_a_text_is_a_dump() {
+    let row = "INSERT INTO config_info (data_id, group_id, content) VALUES ('a', 'g', 'c');";
+    for (n_before, is_dump, n_left) in [(10, true, 1_488), (5_000, false, 500)] {
+        let mut budget = 1_500;
+        let found = has_configurations(&("USE a;".repeat(n_before) + row), &mut budget);
+        assert_eq!((found, budget), (is_dump, n_left));
+    }
+}
+
+#[test]
 fn strings_are_read_as_their_database_reads_them() {
     let mysql = "USE nacos;";
     let postgresql = "SET standard_conforming_strings = on;";
