@@ -82,8 +82,16 @@ pub fn may_exist(which: &Which) -> bool {
     !matches!(which, Which::Tag(tag) if tag.len() > GRAY_TAG)
 }
 
-/// The type that the end of a data id stands for.
+/// The type that the end of a data id stands for, in upper or lower case.
 pub fn kind_of(data_id: &str) -> &'static str {
+    match data_id.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        true => kind_as_written(&data_id.to_ascii_lowercase()),
+        false => kind_as_written(data_id),
+    }
+}
+
+/// The same for an extension in lower case only. Secrets are escaped by this type, which all members must agree on.
+pub(crate) fn kind_as_written(data_id: &str) -> &'static str {
     match data_id.rsplit_once('.').unwrap_or_default().1 {
         "yml" | "yaml" => "yaml",
         "json" => "json",
@@ -276,6 +284,12 @@ pub fn table_key(key: &Key) -> ConfigurationKey {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_extension_in_capitals_names_the_type_but_changes_no_escapes() {
+        assert_eq!(kind_of("shop.YAML"), "yaml");
+        assert_eq!(crate::secrets::escaped_kind("shop.YAML", None), TEXT);
+    }
 
     fn draft(edit: impl FnOnce(&mut Draft)) -> Result<Publication, Refusal> {
         let mut draft = Draft {

@@ -1,32 +1,72 @@
-//! Finds a phrase such as `spring.redis.host` also where its parts are nested keys.
+//! Finds a phrase such as `spring.redis.host` also where its parts are nested keys, or have another spelling.
 
 use std::collections::BTreeSet;
 
-use super::differences::{Keys, Typed};
+use memchr::memmem;
+
+use super::differences::{Keys, Typed, relaxed};
 use super::line_search::{FoundLine, Phrase};
+
+/// What a search has found in one content.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Findings {
+    /// The first lines with the phrase, or with a value whose key path has it.
+    pub lines: Vec<FoundLine>,
+    /// The number of all such lines.
+    pub n_lines: usize,
+    /// The content has all words of the phrase and may have it as a key, but its keys are not known.
+    pub is_only_by_line: bool,
+}
 
 impl Phrase {
     /// As [`Phrase::lines_in`], also with the lines of the values whose key path has the phrase.
     pub fn lines_and_keys_in(&self, content: Typed<'_>) -> (Vec<FoundLine>, usize) {
-        let phrase = self.text();
+        let found = self.findings_in(content);
+        (found.lines, found.n_lines)
+    }
+
+    /// A path has the phrase if that is a part of it, or if Spring binds the phrase and some of its levels alike.
+    pub fn findings_in(&self, content: Typed<'_>) -> Findings {
+        let (phrase, wanted) = (self.text(), relaxed(&self.text()));
         let is_word = |part: &&str| !part.bytes().all(|byte| byte.is_ascii_digit());
-        let words = Vec::from_iter(phrase.split(['.', '[', ']']).filter(is_word));
-        let is_nested = matches!(content.kind, "yaml" | "json" | "toml") && phrase.contains(['.', '[']);
-        let Some(last) = words.last().filter(|_| is_nested) else {
-            return self.lines_in(content.text);
-        };
+        let words = Vec::from_iter(wanted.split('.').filter(is_word));
+        let is_path = phrase.contains(['.', '[']);
         // Parsing costs far more than searching.
-        let lower = content.text.to_ascii_lowercase();
-        let keys = words
+        let may_have_key = !words.is_empty() && {
+            let mut text = content.text.to_ascii_lowercase().into_bytes();
+            let n_as_typed = memmem::find_iter(&text, phrase.as_bytes()).count();
+            text.retain(|byte| !matches!(byte, b'-' | b'_' | b'"' | b']'));
+            if is_path && content.kind != "properties" {
+                words
+                    .iter()
+                    .rev()
+                    .all(|word| memmem::find(&text, word.as_bytes()).is_some())
+            } else {
+                // The key would stand in one line, so only another spelling is news.
+                text.iter_mut()
+                    .filter(|byte| **byte == b'[')
+                    .for_each(|byte| *byte = b'.');
+                memmem::find_iter(&text, wanted.as_bytes()).count() > n_as_typed
+            }
+        };
+        let keys = may_have_key.then(|| Keys::of(content));
+        let levels = format!(".{}.", wanted.trim_end_matches('.'));
+        let has_phrase = |path: &str| match self.is_in(&path.replace('"', "")) {
+            true => is_path,
+            false => format!(".{}.", relaxed(path)).contains(&levels),
+        };
+        let of_keys = keys
             .iter()
-            .rev()
-            .all(|word| lower.contains(word))
-            .then(|| Keys::of(content).ok());
-        let lines = keys
             .flatten()
-            .unwrap_or_default()
-            .lines_where(&|path| self.is_in(path));
-        self.lines_with(content.text, &BTreeSet::from_iter(lines), last)
+            .flat_map(|keys| keys.lines_where(&has_phrase));
+        let last = phrase.split(['.', '[', ']']).rfind(is_word).unwrap_or_default();
+        let (lines, n_lines) = self.lines_with(content.text, &BTreeSet::from_iter(of_keys), last);
+        Findings {
+            lines,
+            n_lines,
+            is_only_by_line: matches!(keys, Some(Err(_))),
+        }
     }
 }
 
@@ -45,6 +85,15 @@ mod tests {
             ("yaml", "a:\n  b: [\n# a.b", "a.b", &[3]),
             ("json", "{\"a\": [{\n\"b.c\": 1}]}", "a[0].b.c", &[2]),
             ("toml", "[a]\nb = 1", "a.b", &[2]),
+            (
+                "yaml",
+                "db:\n  maxIdle: 5\n  max_idle_time: 1",
+                "db.max-idle",
+                &[2],
+            ),
+            ("properties", "db.max-idle=5\nx=max_idle", "maxIdle", &[1]),
+            ("yaml", "cors:\n  '[/**]':\n    a: 1", "cors[/**].a", &[3]),
+            ("yaml", "a:\n  b: 1\n  c: 2\na.b: 3", "a.c", &[3]),
         ] {
             let (found, _) = Phrase::new(phrase).lines_and_keys_in(Typed { kind, text });
             assert_eq!(
@@ -53,5 +102,30 @@ mod tests {
                 "{phrase} in {kind}"
             );
         }
+    }
+
+    #[test]
+    fn a_content_that_may_hide_the_key_is_marked() {
+        for (kind, text, is_marked) in [
+            ("yaml", "a:\n  b: 1", false),
+            ("yaml", "a:\n  b: [", true),
+            ("text", "a:\n  b: 1", true),
+            ("text", "a:\n  c: 1", false),
+        ] {
+            let found = Phrase::new("a.b").findings_in(Typed { kind, text });
+            assert_eq!(found.is_only_by_line, is_marked, "{text} as {kind}");
+        }
+    }
+
+    #[test]
+    fn dots_in_the_strings_of_toml_cost_no_keys() {
+        let hosts = String::from_iter((0..2_500).map(|n| format!("h{n} = \"10.0.{}.1\"\n", n % 250)));
+        let text = &format!("[net]\n{hosts}");
+        assert_eq!(
+            Phrase::new("net.h2499")
+                .findings_in(Typed { kind: "toml", text })
+                .n_lines,
+            1
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 pub mod differences;
 pub mod draft;
-mod key_search;
+pub mod key_search;
 pub mod line_diff;
 pub mod line_search;
 pub mod properties;
@@ -11,4 +11,5 @@ pub mod rule_pattern;
 pub mod rule_refusal;
 pub mod syntax;
 pub mod table;
+pub mod warning;
 pub mod writer;

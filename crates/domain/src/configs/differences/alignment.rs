@@ -1,232 +1,288 @@
-//! Finds the items of two lists that belong together, so that a new item is one change, and not one of each later item.
+//! The steps that lead from the keys of one text to those of another. A new item or document is one step for what it has,
+//! and none for those that follow it.
+//!
+//! Steps only borrow, and are handed out one by one. So the memory does not grow with their number.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::time::Instant;
 
-use super::keys::{Keys, is_at_level};
-use crate::configs::line_diff::align;
+use super::document::{Document, Part};
+use super::keys::Keys;
+use super::pairing::{Origin, pair_items};
+use super::paths::{ItemPath, NESTED_LISTS, after_mark, in_document, relaxed, renumbered};
 
-/// Largest number of lists in each other whose items are aligned. Deeper ones are compared by position.
-const NESTED_LISTS: usize = 8;
-/// The keys that name an item, in the order of their preference.
-const NAMING_KEYS: [&str; 2] = [".id", ".name"];
+/// What a step does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum StepKind {
+    /// A value comes, goes or changes.
+    Key,
+    /// An item goes, or comes in front of the old one with this index.
+    Item(usize),
+    /// Two documents have changed places, so that another value of a key wins.
+    Precedence,
+}
 
+/// A key or an item that differs. Each array has the old side first.
 #[derive(Clone, Copy)]
-pub(super) struct Leaf<'a> {
-    pub(super) value: &'a str,
-    pub(super) line: usize,
-}
-
-/// The values in a text or an item, by the rest of their paths.
-pub(super) type Leaves<'a> = BTreeMap<&'a str, Leaf<'a>>;
-
-/// The path of one thing in both texts.
-#[derive(Default)]
-pub(super) struct Paths {
-    pub(super) before: String,
-    pub(super) after: String,
-    /// The path with the positions in both.
-    pub(super) selector: String,
-}
-
-impl Paths {
-    fn key(&self, rest: &str) -> Paths {
-        Paths {
-            before: format!("{}{rest}", self.before),
-            after: format!("{}{rest}", self.after),
-            selector: format!("{}{rest}", self.selector),
-        }
-    }
-
-    fn item(&self, before: usize, after: usize, selector: &str) -> Paths {
-        Paths {
-            before: format!("{}[{before}]", self.before),
-            after: format!("{}[{after}]", self.after),
-            selector: format!("{}[{selector}]", self.selector),
-        }
-    }
-}
-
-/// A key or an item that differs. The path before a new item is that of the item in front of which it comes.
 pub(super) struct Step<'a> {
-    pub(super) paths: Paths,
-    pub(super) is_item: bool,
-    pub(super) before: Leaves<'a>,
-    pub(super) after: Leaves<'a>,
+    pub(super) kind: StepKind,
+    /// The index of its document.
+    pub(super) documents: [Option<usize>; 2],
+    /// The path of the item that has it.
+    pub(super) parents: [&'a str; 2],
+    pub(super) parts: [Option<Part<'a>>; 2],
 }
 
-/// What leads from one text to another.
-pub(super) struct Alignment<'a> {
-    /// The items of a list are in their order.
-    pub(super) steps: Vec<Step<'a>>,
-    /// For each item of the second text, its path in the first one. A new item has a path that the first one lacks.
-    pub(super) origins: HashMap<String, String>,
-    deadline: Option<Instant>,
-}
+impl<'a> Step<'a> {
+    /// The new side, or else the old one, and what that has.
+    pub(super) fn shown(&self) -> (usize, Part<'a>) {
+        let none = Part {
+            values: &[],
+            n_shared: 0,
+        };
+        let [before, after] = self.parts;
+        after.map_or((0, before.unwrap_or(none)), |part| (1, part))
+    }
 
-impl<'a> Alignment<'a> {
-    /// After `deadline`, equal items may count as removed and added.
-    pub(super) fn of(before: &'a Keys, after: &'a Keys, deadline: Option<Instant>) -> Self {
-        let mut alignment = Alignment {
-            steps: Vec::new(),
-            origins: HashMap::new(),
-            deadline,
-        };
-        let depth = if before.has_movable_items && after.has_movable_items {
-            NESTED_LISTS
-        } else {
-            0
-        };
-        let [before, after] = [before, after].map(|keys| {
-            let values = keys.values.iter();
-            values
-                .map(|(path, (value, line))| (path.as_str(), Leaf { value, line: *line }))
-                .collect()
+    /// Its path in the old document. For a new item, that of the item in front of which it comes.
+    pub(super) fn old_path(&self) -> String {
+        self.path_below(self.parents[0], &|at| at.to_string())
+    }
+
+    /// Names it in its pair of documents: its path with the positions in both.
+    pub(super) fn inner_selector(&self) -> String {
+        let mut old = ItemPath::all(self.parents[0]).map(|item| item.index);
+        let parent = renumbered(self.parents[1], &mut |item| match old.next() {
+            Some(from) if from != item.index => format!("{from}~{}", item.index),
+            _ => item.index.to_string(),
         });
-        alignment.compare(&Paths::default(), &before, &after, depth);
-        alignment
+        self.path_below(&parent, &|at| match self.parts[1] {
+            Some(item) => format!("+{}", ItemPath::all(item.path()).last().map_or(0, |it| it.index)),
+            None => format!("-{at}"),
+        })
     }
 
-    fn compare(&mut self, at: &Paths, before: &Leaves<'a>, after: &Leaves<'a>, depth: usize) {
-        let (mut old_lists, new_lists) = (lists_in(before), lists_in(after));
-        old_lists.retain(|list, _| depth > 0 && new_lists.contains_key(list));
-        for (list, new) in &new_lists {
-            if let Some(old) = old_lists.get(list) {
-                self.compare_items(&at.key(list), old, new, depth - 1);
-            }
-        }
-        for rest in before
-            .keys()
-            .chain(after.keys().filter(|rest| !before.contains_key(*rest)))
-        {
-            let [old, new] = [before, after].map(|side| side.get(rest).copied());
-            let is_aligned = ItemPath::first(rest).is_some_and(|item| old_lists.contains_key(item.list));
-            if !is_aligned && old.map(|leaf| leaf.value) != new.map(|leaf| leaf.value) {
-                let [before, after] = [old, new].map(|leaf| Leaves::from_iter(leaf.map(|leaf| ("", leaf))));
-                self.steps.push(Step {
-                    paths: at.key(rest),
-                    is_item: false,
-                    before,
-                    after,
-                });
-            }
-        }
+    /// Names it in the texts.
+    pub(super) fn selector(&self) -> String {
+        let inner = self.inner_selector();
+        let mark = match self.documents.map(|index| index.map(|index| index + 1)) {
+            [_, Some(to)] if self.kind == StepKind::Precedence => format!("^{to}"),
+            [Some(from), Some(to)] if from == to => return in_document(to - 1, &inner),
+            [Some(from), Some(to)] => format!("{from}~{to}"),
+            [None, to] => format!("+{}", to.unwrap_or_default()),
+            [Some(from), None] => format!("-{from}"),
+        };
+        after_mark(&mark, &inner)
     }
 
-    fn compare_items(&mut self, list: &Paths, old: &[Leaves<'a>], new: &[Leaves<'a>], depth: usize) {
-        let names = names_of(old, new);
-        let [old_names, new_names] = names
-            .each_ref()
-            .map(|names| Vec::from_iter(names.iter().map(String::as_str)));
-        let (mut old, mut new) = (old.iter().enumerate(), new.iter().enumerate());
-        let mut n_old = 0;
-        for run in align(&old_names, &new_names, self.deadline) {
-            let (old, new) = (
-                old.by_ref().take(run.old_range().len()),
-                new.by_ref().take(run.new_range().len()),
-            );
-            n_old += old.len();
-            if old.len() == new.len() {
-                for ((from, before), (to, after)) in old.zip(new) {
-                    let selector = if from == to {
-                        to.to_string()
-                    } else {
-                        format!("{from}~{to}")
-                    };
-                    let paths = list.item(from, to, &selector);
-                    self.compare(&paths, before, after, depth);
-                    self.origins.insert(paths.after, paths.before);
-                }
+    fn path_below(&self, parent: &str, position: &dyn Fn(usize) -> String) -> String {
+        let (side, part) = self.shown();
+        let rest = part.path().get(self.parents[side].len()..).unwrap_or_default();
+        match (self.kind, rest.rsplit_once('[')) {
+            (StepKind::Item(at), Some((list, _))) => format!("{parent}{list}[{}]", position(at)),
+            _ => [parent, rest].concat(),
+        }
+    }
+}
+
+/// How the items of lists are matched.
+#[derive(Clone, Copy)]
+pub(super) enum Items {
+    ByPosition,
+    /// After this time, items that stay may count as removed and added.
+    ByIdentity(Option<Instant>),
+}
+
+/// Hands out all steps, given the origin of each new document. The steps in one list are in its order.
+pub(super) fn each_step<'a>(
+    [before, after]: [&'a Keys; 2],
+    origins: &[Option<usize>],
+    items: Items,
+    take: &mut dyn FnMut(Step<'a>),
+) {
+    let (depth, deadline) = match items {
+        Items::ByIdentity(deadline) if before.has_movable_items && after.has_movable_items => {
+            (NESTED_LISTS, deadline)
+        }
+        _ => (0, None),
+    };
+    let (before, after) = (before.documents(), after.documents());
+    let kept: HashSet<_> = origins.iter().flatten().collect();
+    let removed = (0..before.len()).filter(|from| !kept.contains(from));
+    let pairs = origins.iter().zip(0..).map(|(from, to)| [*from, Some(to)]);
+    for documents in pairs.chain(removed.map(|from| [Some(from), None])) {
+        let whole = |all: &'a [Document], index: Option<usize>| Part {
+            values: index.map_or(&[], |index| &all[index].values),
+            n_shared: 0,
+        };
+        let mut walk = Walk {
+            documents,
+            deadline,
+            take,
+            origins: None,
+        };
+        walk.compare([whole(before, documents[0]), whole(after, documents[1])], depth);
+    }
+    if !origins.iter().flatten().is_sorted() {
+        overtakings(after, origins, take);
+    }
+}
+
+/// For the path of each item of a new document that the old one has too: its path there.
+pub(super) type Origins<'a> = HashMap<&'a str, (&'a str, Origin)>;
+
+pub(super) fn origins_of<'a>(
+    before: &'a Document,
+    after: &'a Document,
+    deadline: Option<Instant>,
+) -> Origins<'a> {
+    let mut walk = Walk {
+        documents: [None; 2],
+        deadline,
+        take: &mut |_| {},
+        origins: Some(HashMap::new()),
+    };
+    walk.compare([before.whole(), after.whole()], NESTED_LISTS);
+    walk.origins.unwrap_or_default()
+}
+
+/// Goes through one pair of documents.
+struct Walk<'a, 'f> {
+    documents: [Option<usize>; 2],
+    deadline: Option<Instant>,
+    take: &'f mut dyn FnMut(Step<'a>),
+    origins: Option<Origins<'a>>,
+}
+
+impl<'a> Walk<'a, '_> {
+    fn step(&mut self, kind: StepKind, parents: [&'a str; 2], parts: [Option<Part<'a>>; 2]) {
+        (self.take)(Step {
+            kind,
+            documents: self.documents,
+            parents,
+            parts,
+        });
+    }
+
+    /// Both sides are in the order of their paths, so one pass does.
+    fn compare(&mut self, mut sides: [Part<'a>; 2], depth: usize) {
+        let parents = sides.map(Part::path);
+        while let Some(next) = next_path(sides) {
+            let Some(ItemPath { list, .. }) = ItemPath::first(next).filter(|_| depth > 0) else {
+                self.compare_first(parents, &mut sides);
                 continue;
-            }
-            self.steps.extend(old.map(|(from, item)| Step {
-                paths: list.item(from, from, &format!("-{from}")),
-                is_item: true,
-                before: item.clone(),
-                after: Leaves::new(),
-            }));
-            for (to, item) in new {
-                let paths = list.item(n_old, to, &format!("+{to}"));
-                self.origins.insert(paths.after.clone(), paths.selector.clone());
-                self.steps.push(Step {
-                    paths,
-                    is_item: true,
-                    before: Leaves::new(),
-                    after: item.clone(),
-                });
+            };
+            let mut lists = sides.each_mut().map(|side| side.take_list(list));
+            match lists.map(Part::items) {
+                [Some(old), Some(new)] => self.compare_items(parents, &old, &new, depth - 1),
+                _ => while self.compare_first(parents, &mut lists) {},
             }
         }
     }
-}
 
-/// What tells the items apart: the value of a key that differs between all items of each list, or else all values.
-fn names_of(old: &[Leaves<'_>], new: &[Leaves<'_>]) -> [Vec<String>; 2] {
-    let by_key = |items: &[Leaves<'_>], key: &str| {
-        let names: Option<Vec<_>> = items
-            .iter()
-            .map(|item| Some(item.get(key)?.value.to_owned()))
-            .collect();
-        names.filter(|names| names.iter().collect::<HashSet<_>>().len() == names.len())
-    };
-    let whole = |item: &Leaves<'_>| {
-        item.iter()
-            .flat_map(|(rest, leaf)| [*rest, "\0", leaf.value, "\0"])
-            .collect()
-    };
-    let first = old
-        .first()
-        .and_then(|item| item.iter().min_by_key(|(_, leaf)| leaf.line));
-    let mut keys = NAMING_KEYS.into_iter().chain(first.map(|(key, _)| *key));
-    keys.find_map(|key| Some([by_key(old, key)?, by_key(new, key)?]))
-        .unwrap_or_else(|| [old, new].map(|items| items.iter().map(whole).collect()))
-}
-
-/// The outermost lists whose items are numbered without a gap.
-fn lists_in<'a>(leaves: &Leaves<'a>) -> BTreeMap<&'a str, Vec<Leaves<'a>>> {
-    let mut lists = BTreeMap::<&str, BTreeMap<usize, Leaves<'a>>>::new();
-    for (path, leaf) in leaves {
-        if let Some(ItemPath { list, index, rest }) = ItemPath::first(path) {
-            lists
-                .entry(list)
-                .or_default()
-                .entry(index)
-                .or_default()
-                .insert(rest, *leaf);
-        }
-    }
-    lists.retain(|_, items| items.keys().copied().eq(0..items.len()));
-    lists
-        .into_iter()
-        .map(|(list, items)| (list, items.into_values().collect()))
-        .collect()
-}
-
-/// A path that is split at the number of an item.
-pub(super) struct ItemPath<'a> {
-    pub(super) list: &'a str,
-    pub(super) index: usize,
-    pub(super) rest: &'a str,
-}
-
-impl<'a> ItemPath<'a> {
-    fn first(path: &'a str) -> Option<Self> {
-        Self::all(path).next()
-    }
-
-    /// The splits at which items may be aligned, from the outermost one.
-    pub(super) fn all(path: &'a str) -> impl Iterator<Item = Self> {
-        let splits = path.match_indices('[').filter_map(|(at, _)| {
-            let inner = path.get(at + 1..)?;
-            let (digits, rest) = inner.split_at(inner.find(|c: char| !c.is_ascii_digit())?);
-            Some(ItemPath {
-                list: path.get(..at)?,
-                index: digits
-                    .parse()
-                    .ok()
-                    .filter(|_| digits == "0" || !digits.starts_with('0'))?,
-                rest: rest.strip_prefix(']').filter(|rest| is_at_level(rest))?,
+    /// Compares the values with the first path, and takes them out. False when there are none.
+    fn compare_first(&mut self, parents: [&'a str; 2], sides: &mut [Part<'a>; 2]) -> bool {
+        let Some(next) = next_path(*sides) else {
+            return false;
+        };
+        let values = sides.each_mut().map(|side| {
+            let (first, rest) = side.values.split_first()?;
+            (side.rest(first) == next).then(|| {
+                side.values = rest;
+                first
             })
         });
-        splits.take(NESTED_LISTS)
+        if !matches!(values, [Some(old), Some(new)] if old.reads_as(new)) {
+            self.step(StepKind::Key, parents, values.map(|value| value.map(Part::of)));
+        }
+        true
+    }
+
+    /// An item that has moved is removed and added, because the order of a list counts.
+    fn compare_items(&mut self, parents: [&'a str; 2], old: &[Part<'a>], new: &[Part<'a>], depth: usize) {
+        let origins = pair_items(old, new, self.deadline);
+        let staying = |origin: &Option<Origin>| origin.filter(|it| !it.has_moved).map(|it| it.index);
+        let ends = origins.iter().enumerate();
+        let ends = ends.filter_map(|(to, origin)| Some((staying(origin)?, to)));
+        let (mut n_old, mut n_new) = (0, 0);
+        for (from, to) in ends.chain([(old.len(), new.len())]) {
+            for (item, index) in old[n_old..from].iter().zip(n_old..) {
+                self.step(StepKind::Item(index), parents, [Some(*item), None]);
+            }
+            for item in &new[n_new..to] {
+                self.step(StepKind::Item(from), parents, [None, Some(*item)]);
+            }
+            if let (Some(before), Some(after)) = (old.get(from), new.get(to)) {
+                self.compare([*before, *after], depth);
+            }
+            (n_old, n_new) = (from + 1, to + 1);
+        }
+        for (item, origin) in new.iter().zip(origins) {
+            let (Some(origin), Some(all)) = (origin, &mut self.origins) else {
+                continue;
+            };
+            all.insert(item.path(), (old[origin.index].path(), origin));
+            if origin.has_moved {
+                self.compare([old[origin.index], *item], depth);
+            }
+        }
+    }
+}
+
+fn next_path<'a>(sides: [Part<'a>; 2]) -> Option<&'a str> {
+    let firsts = sides.map(|side| side.values.first().map(|first| side.rest(first)));
+    firsts.into_iter().flatten().min()
+}
+
+/// What a document gives to a key or a list.
+#[derive(Clone, Copy)]
+struct Claim<'a> {
+    old_index: usize,
+    fingerprint: u64,
+    part: Part<'a>,
+}
+
+/// Hands out the keys that a document now sets after one with another value, which it used to come before. Profiles do not
+/// matter: several can be active, and Spring Cloud Alibaba reads all documents.
+fn overtakings<'a>(after: &'a [Document], origins: &[Option<usize>], take: &mut dyn FnMut(Step<'a>)) {
+    // For each key, the claim that used to come last, and the last one with another value.
+    let mut strongest = HashMap::<String, Vec<Claim<'a>>>::new();
+    for ((document, origin), to) in after.iter().zip(origins).zip(0..) {
+        let (Some(old_index), mut rest) = (*origin, document.whole()) else {
+            continue;
+        };
+        while let Some((first, others)) = rest.values.split_first() {
+            // Spring takes a list from one document only.
+            let part = match ItemPath::first(&first.path) {
+                Some(item) => rest.take_list(item.list),
+                None => {
+                    rest.values = others;
+                    Part::of(first)
+                }
+            };
+            if first.is_condition() {
+                continue;
+            }
+            let own = Claim {
+                old_index,
+                fingerprint: part.fingerprint(),
+                part,
+            };
+            let claims = strongest.entry(relaxed(part.path())).or_default();
+            let is_overtaken =
+                |it: &&Claim<'_>| it.old_index > old_index && it.fingerprint != own.fingerprint;
+            if let Some(former) = claims.iter().find(is_overtaken) {
+                take(Step {
+                    kind: StepKind::Precedence,
+                    documents: [Some(old_index), Some(to)],
+                    parents: ["", ""],
+                    parts: [Some(former.part), Some(part)],
+                });
+            }
+            let place = claims.partition_point(|it| it.old_index > old_index);
+            claims.insert(place, own);
+            claims.dedup_by_key(|it| it.fingerprint);
+            claims.truncate(2);
+        }
     }
 }

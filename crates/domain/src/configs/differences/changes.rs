@@ -2,23 +2,74 @@
 
 use std::time::Instant;
 
-use super::alignment::{Alignment, Leaves, Step};
+use super::alignment::{Items, Step, StepKind, each_step};
+use super::document::{Document, Part};
 use super::keys::Keys;
-use super::{LISTED, WIDTH};
+use super::listing::{Listing, WIDTH, cut_around_difference, shown};
+use super::pairing::pair_documents;
+use super::paths::in_document;
 use crate::configs::line_search::cut;
 
-/// A key that changes, or an item of a list that comes or goes. Paths and values are cut after 1,000 characters.
+/// A key that changes, or an item of a list that comes or goes. Texts are cut to 1,000 characters, and values around their
+/// first difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyChange {
     /// The path in the new text, or else in the old one.
     pub path: String,
     /// Names it for a take-over: the path, with `[+2]` for a new item, `[-2]` for a removed one, and `[1~2]` for one that shifts.
+    /// Documents have `#+2`, `#-2` and `#2~3`.
     pub selector: String,
     /// The old value, if there is one. An item has a line for each of its keys.
     pub before: Option<String>,
     /// The new value, likewise.
     pub after: Option<String>,
+    /// What a person would call its place, such as `profile prod, route pay`.
+    pub label: Option<String>,
+    /// Why it changes, where the values do not show that.
+    pub cause: Option<ChangeCause>,
+}
+
+/// Why an application reads a key differently, although no value was edited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ChangeCause {
+    /// Two documents with this key have changed places.
+    DocumentOrder,
+    /// YAML converts a key or the value on one side only, as it does with `on` and not with `"on"`.
+    Conversion,
+}
+
+impl KeyChange {
+    pub(super) fn new(document: (usize, &Document), path: &str, parts: [Option<Part<'_>>; 2]) -> Self {
+        let texts = parts.map(|part| part.map(shown));
+        let cause = (texts[0] == texts[1]).then_some(ChangeCause::Conversion);
+        let [before, after] = cut_around_difference(texts.each_ref().map(Option::as_deref), WIDTH);
+        let whole_path = cut(&in_document(document.0, path), 0, WIDTH);
+        KeyChange {
+            selector: whole_path.clone(),
+            path: whole_path,
+            before,
+            after,
+            label: document.1.label(path),
+            cause,
+        }
+    }
+
+    /// The change of a step between these texts.
+    pub(super) fn of(step: &Step<'_>, texts: [&Keys; 2]) -> Self {
+        let (side, part) = step.shown();
+        let index = step.documents[side].unwrap_or_default();
+        let change = KeyChange::new((index, &texts[side].documents()[index]), part.path(), step.parts);
+        KeyChange {
+            selector: cut(&step.selector(), 0, WIDTH),
+            cause: match step.kind {
+                StepKind::Precedence => Some(ChangeCause::DocumentOrder),
+                _ => change.cause,
+            },
+            ..change
+        }
+    }
 }
 
 /// How an edit changes the keys.
@@ -34,45 +85,23 @@ pub struct KeyChanges {
 impl KeyChanges {
     /// After `deadline`, equal items may be listed as removed and added. No change is ever left out for this reason.
     pub fn between(before: &Keys, after: &Keys, deadline: Option<Instant>) -> KeyChanges {
-        let mut steps = Alignment::of(before, after, deadline).steps;
-        steps.sort_by_key(|step| {
-            step.after
-                .values()
-                .chain(step.before.values())
-                .next()
-                .map(|leaf| leaf.line)
+        let origins = pair_documents(before.documents(), after.documents());
+        KeyChanges::between_paired([before, after], &origins, deadline)
+    }
+
+    /// The same, where the origin of each new document is known.
+    pub(super) fn between_paired(
+        texts: [&Keys; 2],
+        origins: &[Option<usize>],
+        deadline: Option<Instant>,
+    ) -> Self {
+        let mut listing = Listing::default();
+        each_step(texts, origins, Items::ByIdentity(deadline), &mut |step| {
+            listing.add((step.shown().1.line(), String::new()), step);
         });
-        let change = |Step {
-                          paths, before, after, ..
-                      }: &Step<'_>| KeyChange {
-            path: cut(
-                if after.is_empty() {
-                    &paths.before
-                } else {
-                    &paths.after
-                },
-                0,
-                WIDTH,
-            ),
-            selector: cut(&paths.selector, 0, WIDTH),
-            before: shown(before),
-            after: shown(after),
-        };
         KeyChanges {
-            listed: steps.iter().take(LISTED).map(change).collect(),
-            count: steps.len(),
+            count: listing.count,
+            listed: Vec::from_iter(listing.first().map(|step| KeyChange::of(&step, texts))),
         }
     }
-}
-
-fn shown(leaves: &Leaves<'_>) -> Option<String> {
-    let mut in_order = Vec::from_iter(leaves);
-    in_order.sort_by_key(|(_, leaf)| leaf.line);
-    let lines = in_order
-        .into_iter()
-        .map(|(rest, leaf)| match rest.trim_start_matches('.') {
-            "" => leaf.value.to_owned(),
-            key => format!("{key}: {}", leaf.value),
-        });
-    (!leaves.is_empty()).then(|| cut(&Vec::from_iter(lines).join("\n"), 0, WIDTH))
 }

@@ -1,11 +1,16 @@
 //! The keys of one text, and why a text may have none.
 
-use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Range;
 
-use super::tree::Values;
+use super::document::Document;
+use super::paths::in_document;
 use super::{Typed, properties, toml, yaml};
 use crate::configs::line_search::plain;
-use crate::configs::syntax;
+use crate::configs::syntax::{self, SyntaxError};
+
+/// The text of each value of one document, by its path.
+pub(super) type Values = BTreeMap<String, String>;
 
 /// Why the keys of a text are not known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -18,15 +23,17 @@ pub enum KeysError {
     #[error("it has a syntax error")]
     Syntax,
     /// It parses, but is too large or has no path for each value.
-    #[error("it has more than 64 levels or about 50,000 values, or a value without a key of its own")]
+    #[error(
+        "it has more than 64 levels or about 50,000 values, aliases that multiply it, or a value without a key of its own"
+    )]
     Structure,
 }
 
-/// The values of a text by their paths. The default has none.
+/// The values of a text by their documents and paths. The default has none.
 #[derive(Clone, Debug, Default)]
 pub struct Keys {
-    pub(super) values: Values,
-    /// False where an author writes the positions into the keys, or spreads the items over the text.
+    pub(super) documents: Vec<Document>,
+    /// False where an author spreads the items of a list over the text.
     pub(super) has_movable_items: bool,
 }
 
@@ -36,71 +43,118 @@ impl Keys {
     /// # Errors
     /// [`KeysError`].
     pub fn of(Typed { kind, text }: Typed<'_>) -> Result<Keys, KeysError> {
-        let values = match read(kind, &plain(text)) {
-            Err(KeysError::Syntax) if text.is_empty() => Values::new(),
-            values => values?,
-        };
-        Ok(Keys {
-            values,
-            has_movable_items: matches!(kind, "yaml" | "json"),
-        })
+        match read(kind, &plain(text)) {
+            Err(KeysError::Syntax) if text.is_empty() => Ok(Keys::default()),
+            keys => keys,
+        }
     }
 
-    /// Only the key at `path` and those below it. Unless it names a document, it means each.
-    #[must_use]
-    pub fn at(mut self, path: &str) -> Keys {
-        let is_below = |own: &str| own.strip_prefix(path).is_some_and(is_at_level);
-        let is_meant = |own: &str| is_below(own) || is_below(&unquoted(own));
-        self.values
-            .retain(|own, _| is_meant(own) || is_meant(in_any_document(own)));
-        self
+    /// A text without keys counts as one empty document.
+    pub(super) fn documents(&self) -> &[Document] {
+        static NONE: [Document; 1] = [Document::EMPTY];
+        match self.documents.is_empty() {
+            true => &NONE,
+            false => &self.documents,
+        }
     }
 
-    /// The lines of the values whose path, without its quotes, is wanted.
+    /// The bytes of each document in the text that was read, from its separator to the next one.
+    pub(super) fn ranges(&self, kind: &str, text: &str) -> Vec<Range<usize>> {
+        let mut later = self.documents.iter().skip(1).peekable();
+        let (mut starts, mut separator, mut offset) = (vec![0], 0, 0);
+        for (line, number) in text.split_inclusive('\n').zip(1..) {
+            if is_separator(kind, line.trim_end_matches(['\r', '\n'])) {
+                separator = offset;
+            }
+            while later.next_if(|document| document.line <= number).is_some() {
+                starts.push(separator);
+            }
+            offset += line.len();
+        }
+        starts.extend(later.map(|_| text.len()).chain([text.len()]));
+        starts.windows(2).map(|ends| ends[0]..ends[1]).collect()
+    }
+
+    /// The lines of the values whose path is wanted.
     pub(in crate::configs) fn lines_where(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<usize> {
-        let wanted = self.values.iter().filter(|(path, _)| is_wanted(&unquoted(path)));
-        wanted.map(|(_, (_, line))| *line).collect()
+        let mut lines = Vec::new();
+        for (index, document) in self.documents.iter().enumerate() {
+            let wanted = document
+                .values
+                .iter()
+                .filter(|it| is_wanted(&in_document(index, &it.path)));
+            lines.extend(wanted.map(|value| value.line));
+        }
+        lines
+    }
+
+    /// Names a key that stands twice in a document, so that its first line has no effect.
+    pub(in crate::configs) fn repeated_key(&self) -> Option<SyntaxError> {
+        let repetition = self.documents.iter().find_map(|it| it.repetition.as_ref())?;
+        Some(SyntaxError::repeated_key(&repetition.path, repetition.lines))
     }
 }
 
-/// The values of a text that has no byte order mark.
-pub(super) fn read(kind: &str, text: &str) -> Result<Values, KeysError> {
-    let checked = |read: fn(&str) -> Option<Values>| syntax::check(kind, text).map(|()| read(text));
-    let values = match kind {
+/// The keys of a text that has no byte order mark.
+pub(super) fn read(kind: &str, text: &str) -> Result<Keys, KeysError> {
+    let checked = |read: fn(&str) -> Option<Vec<Document>>| syntax::check(kind, text).map(|()| read(text));
+    let documents = match kind {
         "yaml" => yaml::of_yaml(text),
         "json" => checked(yaml::of_json),
-        "toml" => checked(toml::values),
-        "properties" => checked(properties::values),
+        "toml" => checked(toml::documents),
+        "properties" => checked(properties::documents),
         _ => return Err(KeysError::Format),
     };
-    values.map_err(|_| KeysError::Syntax)?.ok_or(KeysError::Structure)
+    Ok(Keys {
+        documents: documents
+            .map_err(|_| KeysError::Syntax)?
+            .ok_or(KeysError::Structure)?,
+        has_movable_items: kind != "toml",
+    })
 }
 
-/// A path as people type it. JSON and TOML have a key with a dot in quotes.
-fn unquoted(path: &str) -> Cow<'_, str> {
-    match path.contains('"') {
-        true => path.replace('"', "").into(),
-        false => path.into(),
+/// The values of a text with at most one document.
+pub(super) fn values(kind: &str, text: &str) -> Option<Values> {
+    let mut documents = read(kind, text).ok()?.documents;
+    let values = documents
+        .pop()
+        .map(|it| it.values)
+        .unwrap_or_default()
+        .into_iter();
+    documents
+        .is_empty()
+        .then(|| values.map(|it| (it.path.into(), it.text.into())).collect())
+}
+
+/// True for a line that may stand between two documents.
+pub(super) fn is_separator(kind: &str, line: &str) -> bool {
+    match kind {
+        "yaml" => yaml::is_separator(line),
+        "properties" => properties::is_separator(line),
+        _ => false,
     }
 }
 
-/// True when the rest of a path does not begin in the middle of a key.
-pub(super) fn is_at_level(rest: &str) -> bool {
-    rest.is_empty() || rest.starts_with(['.', '['])
-}
-
-/// A key path without the number of its document.
-pub(super) fn in_any_document(path: &str) -> &str {
-    let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
-    numbered.map_or(path, |(_, inner)| inner)
+/// Ends the document at the end of a text with the line of a separator, without its line end.
+pub(super) fn push_separator(kind: &str, text: &mut String, separator: Option<&str>) {
+    let last = text.rsplit('\n').next().unwrap_or_default();
+    // To Spring, a separator of properties right after a comment is a comment.
+    if kind == "properties" && last.trim_start().starts_with(['#', '!']) {
+        text.push('\n');
+    }
+    text.push_str(separator.unwrap_or(if kind == "properties" { "\n#---" } else { "\n---" }));
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn of_yaml(text: &str) -> Result<Values, KeysError> {
-        Keys::of(Typed { kind: "yaml", text }).map(|keys| keys.values)
+    fn of_yaml(text: &str) -> Result<Vec<(String, usize)>, KeysError> {
+        let values = Keys::of(Typed { kind: "yaml", text })?
+            .documents
+            .into_iter()
+            .flat_map(|it| it.values);
+        Ok(values.map(|value| (value.text.into(), value.line)).collect())
     }
 
     #[test]
@@ -119,8 +173,8 @@ mod tests {
     #[test]
     fn a_line_separator_stays_in_its_value_and_begins_no_line() {
         let values = of_yaml("a: 'x\u{2028} y'\nb: 1\n").unwrap();
-        assert_eq!(values["a"], ("x\u{2028} y".to_owned(), 1));
-        assert_eq!(values["b"], ("1".to_owned(), 2));
+        assert_eq!(values[0], ("x\u{2028} y".to_owned(), 1));
+        assert_eq!(values[1], ("1".to_owned(), 2));
     }
 
     #[test]
@@ -131,7 +185,7 @@ mod tests {
         ] {
             for path in ["a.b", "\"a.b\""] {
                 let keys = Keys::of(Typed { kind, text }).unwrap().at(path);
-                assert_eq!(keys.values.len(), 1, "{path} in {kind}");
+                assert_eq!(keys.documents[0].values.len(), 1, "{path} in {kind}");
             }
         }
     }

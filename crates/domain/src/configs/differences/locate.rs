@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use super::keys::in_any_document;
-use super::{Typed, outline, values};
+use super::paths::{index_of, split_mark};
+use super::{Typed, keys, outline};
 use crate::configs::properties::split;
 use crate::configs::syntax::json_comments;
 use crate::configs::syntax::properties::BLANKS;
@@ -19,7 +19,7 @@ pub enum LocateError {
     /// The path is not in the text.
     #[error(
         "the content has no such key; write it as in spring.datasource.password, users[0].token, '\"a.b\"' for a key of JSON \
-         with a dot, or '#2.a.b' for the second document of YAML"
+         with a dot, or '#2.a.b' for the second document"
     )]
     NoKey,
     /// The value has another form.
@@ -46,13 +46,22 @@ pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Location, L
         _ => text.into(),
     };
     let plain = text.trim_start_matches('\u{feff}');
-    let whole = (kind != "toml" && values(kind, plain).is_some()).then(|| outline::of(kind, plain));
-    let whole = whole.flatten().ok_or(LocateError::Unreadable)?;
+    let keys = keys::read(kind, plain).ok().filter(|_| kind != "toml");
+    let keys = keys.ok_or(LocateError::Unreadable)?;
+    let whole = outline::of(kind, plain).ok_or(LocateError::Unreadable)?;
+    // The outline of properties has no documents. There, a path without a number means the last line with its key.
+    let (inside, path) = match split_mark(path) {
+        (Some(number), inner) if kind == "properties" => {
+            let range = index_of(number).and_then(|index| keys.ranges(kind, plain).into_iter().nth(index));
+            (range.ok_or(LocateError::NoKey)?, inner)
+        }
+        _ => (0..plain.len(), path),
+    };
     let mut namesakes = whole.all();
-    namesakes.retain(|entry| in_any_document(&entry.path) == in_any_document(path));
+    namesakes.retain(|entry| split_mark(&entry.path).1 == split_mark(path).1);
     let entry = namesakes
         .iter()
-        .rfind(|entry| entry.path == path)
+        .rfind(|entry| entry.path == path && inside.contains(&entry.start))
         .ok_or(LocateError::NoKey)?;
     let written = plain
         .get(entry.value..entry.end)
@@ -109,6 +118,12 @@ mod tests {
                 Ok("i//t"),
             ),
             ("properties", "a=old\r\n  a : i t\r\nb=2", "a", Ok("i t")),
+            (
+                "properties",
+                "a=1\r\n#---\r\na=it\r\n#---\r\na=3",
+                "#2.a",
+                Ok("it"),
+            ),
             ("properties", "a=i\\\n  t\n", "a", Err(NoPlainValue)),
             ("yaml", "a: |\n  it\n", "a", Err(NoPlainValue)),
             ("yaml", "a: &x it\nb: *x\n", "a", Err(NoPlainValue)),

@@ -2,42 +2,56 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `tree.rs` | nested values, and the path of each |
-//! | `yaml.rs`, `toml.rs`, `properties.rs` | the values in a text. JSON is read as YAML, which keeps numbers as they are written |
-//! | `outline.rs`, `take_over.rs` | where each key stands; brings chosen keys from one text into another |
-//! | `keys.rs`, `changes.rs` | the keys of a text; which of them an edit changes |
-//! | `alignment.rs`, `take_items.rs` | which items of two lists belong together; brings whole items from one text into another |
-//! | `locate.rs` | where one value stands |
+//! | `keys.rs`, `document.rs`, `paths.rs` | the model: documents with their profiles, their values, and the path of each |
+//! | `yaml.rs`, `toml.rs`, `properties.rs` | the documents in a text. JSON is read as YAML, which keeps numbers as they are written |
+//! | `tree.rs`, `scalars.rs` | nested values and the budget for them; the quotes that matter |
+//! | `pairing.rs`, `alignment.rs` | which documents and items are the same; the steps from one text to another |
+//! | `changes.rs`, `listing.rs`, `trail.rs` | the keys that an edit changes, as people see them; one key through many versions |
+//! | `outline.rs`, `locate.rs` | where each key stands; where one value stands |
+//! | `take_documents.rs`, `take_over.rs`, `take_items.rs` | bring chosen changes into a text: by document, keys, whole items |
+//! | `merge/` | the three-way merge |
 
 mod alignment;
 mod changes;
+mod document;
 mod keys;
+mod listing;
 mod locate;
+#[cfg(test)]
+mod meaning_tests;
+mod merge;
 mod outline;
+mod pairing;
+mod paths;
 mod properties;
+mod scalars;
+mod take_documents;
 mod take_items;
 mod take_over;
 #[cfg(test)]
 mod tests;
 mod toml;
+mod trail;
 mod tree;
 mod yaml;
 
 use std::time::Instant;
 
-pub use self::changes::{KeyChange, KeyChanges};
+use self::alignment::{Items, Step, each_step};
+pub use self::changes::{ChangeCause, KeyChange, KeyChanges};
 pub use self::keys::{Keys, KeysError};
+pub use self::listing::cut_around_difference;
+use self::listing::{LISTED, Listing, WIDTH, shown};
 pub use self::locate::{LocateError, Location, locate};
-pub use self::take_items::take_changes;
-pub use self::take_over::take_over;
-use self::tree::Values;
+pub use self::merge::{Choice, Conflict, Merge};
+use self::pairing::pair_documents;
+use self::paths::in_document;
+pub(super) use self::paths::relaxed;
+pub use self::take_documents::{take_changes, take_over};
+pub use self::trail::KeyTrail;
 use super::line_diff::{DiffOp, DiffTag, align};
 use super::line_search::{cut, plain};
 
-/// Largest number of differences that are listed.
-const LISTED: usize = 1_000;
-/// Characters that are shown of a path, a value or a line.
-const WIDTH: usize = 1_000;
 /// Largest number of lines of a side, after the equal ones at both ends, in which equal lines are looked for.
 const ALIGNED_LINES: usize = 200_000;
 
@@ -75,53 +89,82 @@ pub struct Differences {
     pub count: usize,
 }
 
+/// How two texts differ, with what people need to read that.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LabelledDifferences {
+    /// The differences.
+    pub found: Differences,
+    /// For each listed key, what a person would call its place, and why it differs if its values do not show that.
+    pub labels: Vec<(Option<String>, Option<ChangeCause>)>,
+    /// Why lines were compared.
+    pub obstacle: Option<KeysError>,
+}
+
+impl LabelledDifferences {
+    /// As [`Differences::between`].
+    pub fn between(left: Typed<'_>, right: Typed<'_>, deadline: Instant) -> Self {
+        let (left_text, right_text) = (plain(left.text), plain(right.text));
+        let both = keys::read(left.kind, &left_text)
+            .and_then(|left| Ok((left, keys::read(right.kind, &right_text)?)));
+        match both {
+            Ok((left, right)) => by_key([&left, &right]),
+            Err(obstacle) => LabelledDifferences {
+                found: by_line(&left_text, &right_text, deadline),
+                labels: Vec::new(),
+                obstacle: Some(obstacle),
+            },
+        }
+    }
+}
+
 impl Differences {
     /// Compares two texts. Line ends and a byte order mark make no difference. After `deadline`, lines that both texts have
     /// may be listed as different; no difference is ever left out for this reason.
+    ///
+    /// Documents are matched by their profiles, and items by their positions. A path has the number of its document on the
+    /// left, unless only the right side has the key.
     pub fn between(left: Typed<'_>, right: Typed<'_>, deadline: Instant) -> Differences {
-        let (left_text, right_text) = (plain(left.text), plain(right.text));
-        let both =
-            values(left.kind, &left_text).and_then(|left| Some((left, values(right.kind, &right_text)?)));
-        match both {
-            Some((left, right)) => by_key(&left, &right),
-            None => by_line(&left_text, &right_text, deadline),
-        }
+        LabelledDifferences::between(left, right, deadline).found
     }
 
     fn add(&mut self, path: Option<&str>, left: Option<(&str, usize)>, right: Option<(&str, usize)>) {
         self.count += 1;
         if self.listed.len() < LISTED {
-            let place = |(text, line)| (cut(text, 0, WIDTH), line);
+            let texts = [left, right].map(|place| place.map(|(text, _)| text));
+            let [left_text, right_text] = cut_around_difference(texts, WIDTH);
             self.listed.push(Difference {
                 path: path.map(|path| cut(path, 0, WIDTH)),
-                left: left.map(place),
-                right: right.map(place),
+                left: left_text.zip(left.map(|(_, line)| line)),
+                right: right_text.zip(right.map(|(_, line)| line)),
             });
         }
     }
 }
 
-/// `None` for a text without keys, with a mistake, or with too many values.
-fn values(kind: &str, text: &str) -> Option<Values> {
-    keys::read(kind, text).ok()
-}
-
-fn by_key(left: &Values, right: &Values) -> Differences {
-    let mut found = Differences {
-        is_by_key: true,
-        ..Differences::default()
+fn by_key(texts: [&Keys; 2]) -> LabelledDifferences {
+    let place_of = |step: &Step<'_>| {
+        let side = usize::from(step.parts[0].is_none());
+        (side, step.documents[side].unwrap_or_default())
     };
-    let only_right = right.keys().filter(|path| !left.contains_key(*path));
-    let mut paths: Vec<_> = left.keys().chain(only_right).collect();
-    paths.sort();
-    for path in paths {
-        let [left, right] =
-            [left, right].map(|side| side.get(path).map(|(text, line)| (text.as_str(), *line)));
-        if left.map(|(text, _)| text) != right.map(|(text, _)| text) {
-            found.add(Some(path), left, right);
-        }
+    let path_of = |step: &Step<'_>| in_document(place_of(step).1, step.shown().1.path());
+    let origins = pair_documents(texts[0].documents(), texts[1].documents());
+    let mut listing = Listing::default();
+    each_step(texts, &origins, Items::ByPosition, &mut |step| {
+        listing.add((0, path_of(&step)), step);
+    });
+    let (count, mut all) = (listing.count, LabelledDifferences::default());
+    for step in listing.first() {
+        let places = step.parts.map(|part| part.map(|part| (shown(part), part.line())));
+        let [left, right] = places
+            .each_ref()
+            .map(|it| it.as_ref().map(|(text, line)| (&**text, *line)));
+        all.found.add(Some(&path_of(&step)), left, right);
+        let KeyChange { label, cause, .. } = KeyChange::of(&step, texts);
+        all.labels.push((label, cause));
     }
-    found
+    (all.found.is_by_key, all.found.count) = (true, count);
+    all
 }
 
 fn by_line(left: &str, right: &str, deadline: Instant) -> Differences {

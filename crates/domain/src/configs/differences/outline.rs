@@ -7,7 +7,8 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::properties;
-use super::tree::literal_key;
+use super::scalars::literal_key;
+use super::tree::Budget;
 use crate::configs::syntax::json_comments;
 use crate::configs::syntax::yaml_input::TightComments;
 
@@ -80,7 +81,7 @@ impl Entry {
     }
 }
 
-/// The outline of a text whose values could be read. That bounds its size and depth.
+/// The outline of a text whose values could be read. That bounds its depth.
 pub(super) fn of(kind: &str, text: &str) -> Option<Entry> {
     let parts = match kind {
         "yaml" => yaml_documents(text, false)?,
@@ -129,6 +130,8 @@ impl Collection {
             }
             (entry.start, entry.value) = (key.start, key.end);
         } else {
+            entry.start = start_with_tag(text, entry.start)?;
+            entry.value = entry.start;
             let before_dash = text.get(..entry.start)?.trim_end().strip_suffix('-');
             entry.start = before_dash.map_or(entry.start, str::len);
             entry.is_item = true;
@@ -138,8 +141,22 @@ impl Collection {
     }
 }
 
+/// Where the tag and the anchor begin that stand before this offset. The parser leaves them out of a node.
+fn start_with_tag(text: &str, mut start: usize) -> Option<usize> {
+    for _ in ["tag", "anchor"] {
+        let before = text.get(..start)?.trim_end();
+        let word = before.rsplit([' ', '\n', '[', ',']).next()?;
+        if before.len() < start && word.starts_with(['!', '&']) {
+            start = before.len() - word.len();
+        }
+    }
+    Some(start)
+}
+
 fn yaml_documents(text: &str, is_json: bool) -> Option<Vec<Entry>> {
     let (mut documents, mut open) = (Vec::new(), Vec::<Collection>::new());
+    // A value that a later key replaces has cost nothing yet, but has a path here.
+    let mut budget = Budget::for_text(text);
     for next in Parser::new(TightComments::new(text)) {
         let (event, span) = next.ok()?;
         let offset = |marker: Marker| marker.byte_offset().unwrap_or_default();
@@ -151,6 +168,7 @@ fn yaml_documents(text: &str, is_json: bool) -> Option<Vec<Entry>> {
             None if documents.is_empty() => String::new(),
             None => format!("#{}", documents.len() + 1),
         };
+        budget.pay(path.len() / 2)?;
         let awaits_key = open
             .last_mut()
             .filter(|open| open.is_mapping && open.key.is_none());

@@ -1,59 +1,88 @@
 //! Takes over chosen changes, also where the items of a list have shifted: first keys, then new items, then removals.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::ops::Bound;
 use std::time::Instant;
 
-use super::alignment::{Alignment, ItemPath, Step};
-use super::keys::Keys;
+use super::Typed;
+use super::alignment::{Items, Step, StepKind, each_step, origins_of};
+use super::keys::{Keys, Values, values};
 use super::outline::{self, Entry};
-use super::take_over::{Placement, cut, edited, has_values, take_over, take_renamed};
-use super::tree::Values;
-use super::{Typed, values};
-use crate::configs::line_search::plain;
+use super::paths::{ItemPath, renumbered};
+use super::take_over::{Edit, Placement, cut, edited, has_values, line_end, take_renamed};
 
-/// As [`take_over`], but also for the selectors of the changes from `target` to `source`. Beside one that is no plain path,
-/// all must be such selectors.
-pub fn take_changes(
+/// A new item.
+struct Addition<'a> {
+    /// The path of the item of the target in front of which it comes.
+    place: String,
+    step: Step<'a>,
+}
+
+/// Takes the changes with these selectors from one document into another. Beside one that is no plain path, all must be
+/// selectors of changes.
+pub(super) fn take_selected(
     target: Typed<'_>,
     source: Typed<'_>,
     selectors: &[String],
     deadline: Option<Instant>,
 ) -> Option<String> {
     let (ours, theirs) = (Keys::of(target).ok()?, Keys::of(source).ok()?);
-    let Alignment {
-        mut steps, origins, ..
-    } = Alignment::of(&ours, &theirs, deadline);
-    let chosen: HashSet<_> = selectors.iter().collect();
-    steps.retain(|step| chosen.contains(&step.paths.selector));
-    if steps.iter().all(|step| step.paths.selector == step.paths.before) {
-        return take_over(target, source, selectors);
+    let (chosen, mut steps): (HashSet<_>, _) = (selectors.iter().collect(), Vec::new());
+    each_step(
+        [&ours, &theirs],
+        &[Some(0)],
+        Items::ByIdentity(deadline),
+        &mut |step| {
+            steps.extend(chosen.contains(&step.inner_selector()).then_some(step));
+        },
+    );
+    if steps.iter().all(|step| step.inner_selector() == step.old_path()) {
+        drop((ours, theirs));
+        return take_renamed(target, source, selectors, &str::to_owned);
     }
     if steps.len() != chosen.len() {
         return None;
     }
-    let (items, keys): (Vec<_>, Vec<_>) = steps.into_iter().partition(|step| step.is_item);
-    let (added, removed): (Vec<_>, Vec<_>) = items.into_iter().partition(|step| step.before.is_empty());
+    let (keys, items): (Vec<_>, Vec<_>) = steps.into_iter().partition(|step| step.kind == StepKind::Key);
+    let (added, removed): (Vec<_>, Vec<_>) = items.into_iter().partition(|step| step.parts[0].is_none());
+    let (old, new) = (ours.documents().first()?, theirs.documents().first()?);
+    let origins = origins_of(old, new, deadline);
+    let aligned: HashSet<_> = origins
+        .keys()
+        .filter_map(|item| Some(item.rsplit_once('[')?.0))
+        .collect();
     let in_target = |path: &str| {
-        let origin = |item: ItemPath<'_>| {
-            Some(format!(
-                "{}{}",
-                origins.get(path.strip_suffix(item.rest)?)?,
-                item.rest
-            ))
+        let origin = |item: ItemPath<'_>| match origins.get(path.strip_suffix(item.rest)?) {
+            Some((origin, _)) => Some([origin, item.rest].concat()),
+            // A new item gets a path that the target lacks.
+            None => aligned.contains(item.list).then(|| format!("{path}[+]")),
         };
-        ItemPath::all(path)
-            .filter_map(origin)
-            .last()
-            .unwrap_or_else(|| path.to_owned())
+        let innermost = ItemPath::all(path).filter_map(origin).last();
+        innermost.unwrap_or_else(|| path.to_owned())
     };
-    let keys = Vec::from_iter(keys.into_iter().map(|step| step.paths.before));
-    let (kind, text) = (target.kind, take_renamed(target, source, &keys, &in_target)?);
-    let places = Positions::of(added.iter().map(|step| &step.paths.before));
+    let keys = Vec::from_iter(keys.iter().map(Step::old_path));
+    let (kind, text) = match target.kind {
+        // A line of properties brings its positions along.
+        kind @ "properties" => {
+            let edits = new_numbers(source, &outline::of(source.kind, source.text)?, &in_target)?;
+            let text = &edited(source.text, 0..source.text.len(), edits)?;
+            (
+                kind,
+                take_renamed(target, Typed { text, ..source }, &keys, &str::to_owned)?,
+            )
+        }
+        kind => (kind, take_renamed(target, source, &keys, &in_target)?),
+    };
+    let added = Vec::from_iter(added.into_iter().map(|step| Addition {
+        place: step.old_path(),
+        step,
+    }));
+    let places = Positions::of(added.iter().map(|item| &item.place));
     let text = with_items(Typed { kind, text: &text }, source, &added, &places)?;
     let removed = Vec::from_iter(
         removed
             .iter()
-            .map(|step| places.after_insertion(&step.paths.before)),
+            .map(|step| places.after_insertion(&step.old_path())),
     );
     without_items(Typed { kind, text: &text }, &Positions::of(removed.iter()))
 }
@@ -61,43 +90,84 @@ pub fn take_changes(
 fn with_items(
     target: Typed<'_>,
     source: Typed<'_>,
-    added: &[Step<'_>],
+    added: &[Addition<'_>],
     places: &Positions<'_>,
 ) -> Option<String> {
-    let source_text = plain(source.text);
     let outlines = [
         outline::of(target.kind, target.text)?,
-        outline::of(source.kind, &source_text)?,
+        outline::of(source.kind, source.text)?,
     ];
-    let [ours, theirs] = outlines.each_ref().map(|outline| -> HashMap<&str, &Entry> {
-        outline
-            .all()
-            .into_iter()
-            .map(|entry| (entry.path.as_str(), entry))
-            .collect()
+    let [ours, theirs] = outlines.each_ref().map(|outline| -> BTreeMap<&str, &Entry> {
+        let entries = outline.all().into_iter();
+        entries.map(|entry| (entry.path.as_str(), entry)).collect()
     });
     let present = values(target.kind, target.text)?.into_iter();
     let mut expected: Values = present
         .map(|(path, value)| (places.after_insertion(&path), value))
         .collect();
     let (mut edits, mut n_added) = (Vec::new(), HashMap::<&str, usize>::new());
-    for step in added {
-        let ItemPath { list, index, .. } = ItemPath::all(&step.paths.before).last()?;
-        let placement = Placement {
-            target: target.text,
-            parent: ours.get(list)?,
-            index,
-        };
-        edits.push(placement.insert(&source_text, theirs.get(step.paths.after.as_str())?, &|_| false)?);
+    for Addition { place, step } in added {
+        let (ItemPath { list, index, .. }, part) = (ItemPath::all(place).last()?, step.parts[1]?);
         let n_earlier = n_added.entry(list).or_default();
         let item = format!("{}[{}]", places.after_insertion(list), index + *n_earlier);
         *n_earlier += 1;
-        for (rest, leaf) in &step.after {
-            expected.insert(format!("{item}{rest}"), (leaf.value.to_owned(), leaf.line));
-        }
+        edits.push(if target.kind == "properties" {
+            let lines = entries_of(&theirs, part.path()).into_iter().map(|entry| {
+                let rest = source
+                    .text
+                    .get(entry.start..entry.end)?
+                    .strip_prefix(part.path())?;
+                Some([&item, rest].concat())
+            });
+            let lines = lines.collect::<Option<Vec<_>>>()?.join("\n");
+            match index.checked_sub(1) {
+                None => insertion(entries_of(&ours, place).first()?.start, format!("{lines}\n")),
+                Some(previous) => {
+                    let end = entries_of(&ours, &format!("{list}[{previous}]")).last()?.end;
+                    insertion(line_end(target.text, end)?, format!("\n{lines}"))
+                }
+            }
+        } else {
+            let placement = Placement {
+                target: target.text,
+                parent: ours.get(list)?,
+                index,
+            };
+            placement.insert(source.text, theirs.get(part.path())?, &|_| false)?
+        });
+        let values = part.values.iter();
+        expected.extend(values.map(|it| ([&item, part.rest(it)].concat(), it.text.to_string())));
     }
+    edits.extend(new_numbers(target, &outlines[0], &|path| {
+        places.after_insertion(path)
+    })?);
     edits.sort_by_key(|(bytes, _)| bytes.start);
     edited(target.text, 0..target.text.len(), edits).filter(|text| has_values(target.kind, text, expected))
+}
+
+fn insertion(at: usize, text: String) -> Edit {
+    (at..at, text)
+}
+
+/// The entries of properties that belong to an item, in the order of the text.
+fn entries_of<'a>(all: &BTreeMap<&str, &'a Entry>, item: &str) -> Vec<&'a Entry> {
+    let later = all.range::<str, _>((Bound::Included(item), Bound::Unbounded));
+    let own = later.take_while(|(path, _)| path.starts_with(item));
+    let by_place: BTreeMap<_, _> = own.map(|(_, entry)| (entry.start, *entry)).collect();
+    by_place.into_values().collect()
+}
+
+/// The edits that give the keys of properties their new positions. Other formats have none in their texts.
+fn new_numbers(target: Typed<'_>, outline: &Entry, new_path: &dyn Fn(&str) -> String) -> Option<Vec<Edit>> {
+    let entries = outline.all().into_iter().filter(|_| target.kind == "properties");
+    let shifted = entries.filter(|entry| new_path(&entry.path) != entry.path);
+    shifted
+        .map(|entry| {
+            let list = entry.path.strip_suffix(ItemPath::all(&entry.path).last()?.rest)?;
+            let is_written_so = target.text.get(entry.start..)?.starts_with(list);
+            is_written_so.then(|| (entry.start..entry.start + list.len(), new_path(list)))
+        })
+        .collect()
 }
 
 fn without_items(Typed { kind, text }: Typed<'_>, removed: &Positions<'_>) -> Option<String> {
@@ -114,7 +184,11 @@ fn without_items(Typed { kind, text }: Typed<'_>, removed: &Positions<'_>) -> Op
     let expected = kept
         .map(|(path, value)| (removed.after_removal(&path), value))
         .collect();
-    edited(text, 0..text.len(), cuts).filter(|text| has_values(kind, text, expected))
+    let text = &edited(text, 0..text.len(), cuts)?;
+    let edits = new_numbers(Typed { kind, text }, &outline::of(kind, text)?, &|path| {
+        removed.after_removal(path)
+    })?;
+    edited(text, 0..text.len(), edits).filter(|text| has_values(kind, text, expected))
 }
 
 /// Ascending positions in lists, by the path of the list.
@@ -138,32 +212,22 @@ impl<'a> Positions<'a> {
     }
 
     fn after_insertion(&self, path: &str) -> String {
-        renumbered(path, &|item| {
-            item.index + self.in_list(item).partition_point(|at| *at <= item.index)
+        renumbered(path, &mut |item| {
+            (item.index + self.in_list(item).partition_point(|at| *at <= item.index)).to_string()
         })
     }
 
     fn after_removal(&self, path: &str) -> String {
-        renumbered(path, &|item| {
-            item.index
-                .saturating_sub(self.in_list(item).partition_point(|at| *at < item.index))
+        renumbered(path, &mut |item| {
+            let n_gone = self.in_list(item).partition_point(|at| *at < item.index);
+            item.index.saturating_sub(n_gone).to_string()
         })
     }
 }
 
-fn renumbered(path: &str, position: &dyn Fn(&ItemPath<'_>) -> usize) -> String {
-    let (mut done, mut rest) = (String::new(), path);
-    for item in ItemPath::all(path) {
-        let between = item.list.get(path.len() - rest.len()..).unwrap_or_default();
-        done = format!("{done}{between}[{}]", position(&item));
-        rest = item.rest;
-    }
-    done + rest
-}
-
 #[cfg(test)]
 mod tests {
-    use super::super::KeyChanges;
+    use super::super::{KeyChanges, take_changes};
     use super::*;
 
     fn selectors(kind: &str, before: &str, after: &str) -> Vec<String> {
@@ -236,6 +300,11 @@ mod tests {
                 "yaml",
                 "l:\n- id: gone\n- id: a\n  v: 1 # c\n  in:\n  - p\nf: [x, y]\n",
                 "l:\n    - id: a\n      w: 2\n      in: [o, p, q]\n    - id: b\n    - id: c\nf:\n- w\n- x\n- y\n",
+            ),
+            (
+                "properties",
+                "k=0\nl[0].id=gone\n# c\nl[1].id=a\nl[1].v=1\nl[1].in[0]=p\nf[0]=x\nf[1]=y\n",
+                "l[0].id=a\nl[0].in[0]=o\nl[0].in[1]=p\nl[1].id=b\nl[1].v=2\nl[2].id=c\nf[0]=w\nf[1]=x\nf[2]=y\nk=0",
             ),
             (
                 "json",

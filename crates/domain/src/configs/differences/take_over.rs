@@ -1,11 +1,12 @@
-//! Gives chosen keys of a text the values that another text has. All other keys, comments and the layout stay.
+//! Gives chosen keys of a document the values that another one has. All other keys, comments and the layout stay.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
+use super::Typed;
+use super::keys::{Values, values};
 use super::outline::{self, Entry, Separator};
-use super::tree::Values;
-use super::{Typed, values};
+use super::paths::LEVELS;
 use crate::configs::line_search::plain;
 
 /// Largest indentation that is kept, in bytes.
@@ -16,19 +17,11 @@ const GROWTH: usize = 4;
 const EMPTY_VALUES: [&str; 3] = ["{}", "[]", "null"];
 
 /// Bytes of a text, and what replaces them.
-type Edit = (Range<usize>, String);
+pub(super) type Edit = (Range<usize>, String);
 type Paths<'a> = BTreeSet<&'a str>;
 
-/// `target` with the values that `source` has at `paths`; a key that `source` lacks is removed. Lines end with `\n`, and
-/// there is no byte order mark.
-///
-/// `None` unless exactly these keys change. That may be impossible: an alias shares its value, an item of a list needs
-/// those before it, and the texts may be of different types.
-pub fn take_over(target: Typed<'_>, source: Typed<'_>, paths: &[String]) -> Option<String> {
-    take_renamed(target, source, paths, &str::to_owned)
-}
-
-/// The same, where `in_target` gives the path in the target for each one of the source.
+/// Takes keys from one document into another; a key that `source` lacks is removed. `in_target` gives the path in the
+/// target for each one of the source. `None` unless exactly these keys change.
 pub(super) fn take_renamed(
     target: Typed<'_>,
     source: Typed<'_>,
@@ -54,6 +47,7 @@ pub(super) fn take_renamed(
     let mut transplant = Transplant::new(&text, &outline, &source_text, &source_outline, &taken);
     transplant.edit(&outline)?;
     let text = edited(&text, 0..text.len(), transplant.edits)?;
+    drop((outline, source_outline));
     // Removing comes second, so that a mapping stays whose old keys all give way to new ones.
     let mut cuts = Vec::new();
     cut(
@@ -67,18 +61,18 @@ pub(super) fn take_renamed(
 
 /// True when a text has exactly these values, on whichever lines.
 pub(super) fn has_values(kind: &str, text: &str, expected: Values) -> bool {
-    let without_lines = |values: Values| values.into_iter().map(|(path, (value, _))| (path, value));
-    values(kind, text).is_some_and(|found| without_lines(found).eq(without_lines(expected)))
+    values(kind, text) == Some(expected)
 }
 
 fn parents(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices(['.', '['])
         .filter_map(|(end, _)| path.get(..end))
+        .take(LEVELS)
 }
 
 fn is_empty_value(values: &Values, path: &str) -> bool {
     let value = values.get(path);
-    value.is_some_and(|(value, _)| EMPTY_VALUES.contains(&value.as_str()))
+    value.is_some_and(|value| EMPTY_VALUES.contains(&value.as_str()))
 }
 
 /// Finds the edits that bring values and new keys from the source into the target.
@@ -265,7 +259,7 @@ pub(super) fn edited(text: &str, part: Range<usize>, edits: Vec<Edit>) -> Option
 
 /// A text that began in one column, for a place in another one.
 /// `None` when it would grow by more than [`GROWTH`] times its length.
-fn shifted(text: &str, from: usize, to: usize) -> Option<String> {
+pub(super) fn shifted(text: &str, from: usize, to: usize) -> Option<String> {
     if text.matches('\n').count() * to.saturating_sub(from) > GROWTH * text.len() {
         return None;
     }
@@ -286,7 +280,7 @@ fn shifted(text: &str, from: usize, to: usize) -> Option<String> {
 }
 
 /// In bytes, from 0. It is at most [`DEEPEST_INDENT`], so that a text of one long line costs no more than another one.
-fn column(text: &str, offset: usize) -> Option<usize> {
+pub(super) fn column(text: &str, offset: usize) -> Option<usize> {
     let before = text.get(..offset)?.bytes().rev().take(DEEPEST_INDENT);
     Some(before.take_while(|byte| *byte != b'\n').count())
 }
@@ -296,7 +290,7 @@ fn begins_line(text: &str, offset: usize) -> Option<bool> {
     Some(before.iter().all(u8::is_ascii_whitespace))
 }
 
-fn line_end(text: &str, offset: usize) -> Option<usize> {
+pub(super) fn line_end(text: &str, offset: usize) -> Option<usize> {
     Some(
         text.get(offset..)?
             .find('\n')
@@ -306,6 +300,7 @@ fn line_end(text: &str, offset: usize) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::{Keys, by_key, take_over};
     use super::*;
 
     fn taken(kind: &str, target: &str, source: &str, paths: &[&str]) -> Option<String> {
@@ -363,8 +358,8 @@ mod tests {
                 "top.x = 1\n[db]\nk = 0\nhost = 'b'\nl = [1, 2]\ni = { p = 1, q = 2 }\n[[s]]\nn = 1\n[[s]]\nn = 2\n",
             ),
         ] {
-            let [ours, theirs] = [left, right].map(|text| values(kind, text).unwrap());
-            let listed = super::super::by_key(&ours, &theirs).listed;
+            let [ours, theirs] = [left, right].map(|text| Keys::of(Typed { kind, text }).unwrap());
+            let listed = by_key([&ours, &theirs]).found.listed;
             let all: Vec<_> = listed.iter().filter_map(|one| one.path.as_deref()).collect();
             assert!(all.len() >= 4);
             for choice in 0..1_u32 << all.len() {

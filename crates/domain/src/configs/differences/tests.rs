@@ -94,7 +94,11 @@ fn other_types_and_wrong_texts_differ_by_line() {
         );
     }
     let twice = between(("yaml", "a.b: 1\na: {b: 2}"), ("yaml", "a.b: 2"));
-    assert!(!twice.is_by_key, "one path has two values");
+    assert_eq!(
+        (twice.is_by_key, twice.count),
+        (true, 0),
+        "the last of two values counts"
+    );
 }
 
 #[test]

@@ -5,20 +5,22 @@ use std::rc::Rc;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::tree::{Budget, Contents, Tree, Values, literal_key, string};
+use super::document::Document;
+use super::scalars::{literal_key, string};
+use super::tree::{Budget, Contents, Key, Tree};
 use crate::configs::syntax::may_parse_toml;
 
-pub(super) fn values(text: &str) -> Option<Values> {
+pub(super) fn documents(text: &str) -> Option<Vec<Document>> {
     let root = DeTable::parse(may_parse_toml(text).then_some(text)?).ok()?;
     let source = Source {
         text,
         line_ends: memchr::memchr_iter(b'\n', text.as_bytes()).collect(),
     };
-    let mut values = Values::new();
-    if !root.get_ref().is_empty() {
-        Tree::new(source.table(root.get_ref())?, 1)?.flatten("", &mut values, &mut Budget::new())?;
+    if root.get_ref().is_empty() {
+        return Some(Vec::new());
     }
-    Some(values)
+    let tree = Tree::new(source.table(root.get_ref())?, None, 1)?;
+    Some(vec![tree.document(&mut Budget::for_text(text))?])
 }
 
 struct Source<'a> {
@@ -28,9 +30,13 @@ struct Source<'a> {
 
 impl Source<'_> {
     fn table(&self, table: &DeTable<'_>) -> Option<Contents> {
-        let entries = table
-            .iter()
-            .map(|(key, value)| Some((literal_key(key.get_ref()), self.tree(value)?)));
+        let entries = table.iter().map(|(key, value)| {
+            let key = Key {
+                text: literal_key(key.get_ref()).into(),
+                is_verbatim: false,
+            };
+            Some((key, self.tree(value)?))
+        });
         entries.collect::<Option<_>>().map(Contents::Map)
     }
 
@@ -41,10 +47,16 @@ impl Source<'_> {
             DeValue::Array(items) => {
                 Contents::List(items.iter().map(|item| self.tree(item)).collect::<Option<_>>()?)
             }
-            DeValue::String(text) => Contents::Scalar(string(text)),
-            _ => Contents::Scalar(self.text.get(value.span())?.to_owned()),
+            DeValue::String(text) => Contents::Scalar {
+                text: string(text),
+                is_plain: false,
+            },
+            _ => Contents::Scalar {
+                text: self.text.get(value.span())?.to_owned(),
+                is_plain: true,
+            },
         };
         let n_before = self.line_ends.partition_point(|end| *end < value.span().start);
-        Tree::new(contents, n_before + 1)
+        Tree::new(contents, None, n_before + 1)
     }
 }

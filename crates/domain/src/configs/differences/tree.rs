@@ -1,29 +1,32 @@
-//! Nested values, and the path of each, as Spring writes it: `servers[0].port`.
+//! Nested values, the path of each as Spring writes it (`servers[0].port`), and the memory that they may take.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// Largest memory for the values of one text, in bytes. Aliases and long keys can multiply a short text.
-const MEMORY: usize = 32 << 20;
-/// Bytes that a value takes beside its path and its text.
-const VALUE_BYTES: usize = 128;
+use super::document::{Document, Value};
+
+/// Largest price of the values of one text. It allows about 60,000 that are written out, or 100,000 through aliases.
+const LARGEST_BUDGET: usize = 32 << 20;
+/// What the shortest text may spend, and what each of its bytes adds. Aliases and long keys can multiply a text.
+const SMALLEST_BUDGET: usize = 2 << 20;
+const BUDGET_PER_BYTE: usize = 256;
+/// The price of a step of the reading, and of a byte that it copies.
+const STEP_PRICE: usize = 128;
+const BYTE_PRICE: usize = 2;
 /// Largest number of levels.
 const DEPTH: usize = 64;
 
-/// Text and line of each value, by its path.
-pub(super) type Values = BTreeMap<String, (String, usize)>;
-
-/// The memory that is left for one text.
+/// What is left to spend on one text. It bounds both memory and time.
 pub(super) struct Budget(usize);
 
 impl Budget {
-    pub(super) fn new() -> Self {
-        Budget(MEMORY)
+    pub(super) fn for_text(text: &str) -> Self {
+        let earned = text.len().saturating_mul(BUDGET_PER_BYTE);
+        Budget(LARGEST_BUDGET.min(earned.saturating_add(SMALLEST_BUDGET)))
     }
 
-    /// Pays for a value with this many bytes. `None`: the text has too much.
+    /// Pays for a step that copies this many bytes. `None`: the text has too much.
     pub(super) fn pay(&mut self, bytes: usize) -> Option<()> {
-        self.0 = self.0.checked_sub(VALUE_BYTES + bytes)?;
+        self.0 = self.0.checked_sub(STEP_PRICE + BYTE_PRICE * bytes)?;
         Some(())
     }
 }
@@ -31,74 +34,82 @@ impl Budget {
 /// A value with all values in it.
 pub(super) struct Tree {
     pub(super) contents: Contents,
+    /// That of a list or a mapping.
+    tag: Option<Box<str>>,
     line: usize,
     depth: usize,
 }
 
 pub(super) enum Contents {
-    Scalar(String),
+    Scalar {
+        text: String,
+        is_plain: bool,
+    },
     List(Vec<Rc<Tree>>),
-    Map(BTreeMap<String, Rc<Tree>>),
+    /// In the order in which Spring reads them.
+    Map(Vec<(Key, Rc<Tree>)>),
+}
+
+/// A key of a mapping.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Key {
+    pub(super) text: Box<str>,
+    /// See [`Value::verbatim`].
+    pub(super) is_verbatim: bool,
 }
 
 impl Tree {
     /// `None` when it has too many levels.
-    pub(super) fn new(contents: Contents, line: usize) -> Option<Rc<Tree>> {
+    pub(super) fn new(contents: Contents, tag: Option<Box<str>>, line: usize) -> Option<Rc<Tree>> {
         let below = match &contents {
-            Contents::Scalar(_) => None,
+            Contents::Scalar { .. } => None,
             Contents::List(items) => items.iter().map(|item| item.depth).max(),
-            Contents::Map(entries) => entries.values().map(|value| value.depth).max(),
+            Contents::Map(entries) => entries.iter().map(|(_, value)| value.depth).max(),
         };
         let depth = below.map_or(0, |below| below + 1);
         (depth <= DEPTH).then(|| {
             Rc::new(Tree {
                 contents,
+                tag,
                 line,
                 depth,
             })
         })
     }
 
-    /// Adds all values below `path`. `None`: they are too many, or two have one path.
-    pub(super) fn flatten(&self, path: &str, values: &mut Values, budget: &mut Budget) -> Option<()> {
+    /// The document that has this tree. `None`: its values are too many.
+    pub(super) fn document(&self, budget: &mut Budget) -> Option<Document> {
+        let mut values = Vec::new();
+        self.flatten("", 0, &mut values, budget)?;
+        Some(Document::new(values, self.line))
+    }
+
+    fn flatten(&self, path: &str, verbatim: u64, values: &mut Vec<Value>, budget: &mut Budget) -> Option<()> {
         budget.pay(path.len())?;
-        let text = match &self.contents {
-            Contents::Scalar(text) => text,
-            Contents::List(items) if items.is_empty() => "[]",
-            Contents::Map(entries) if entries.is_empty() => "{}",
-            Contents::List(items) => {
-                let mut items = items.iter().enumerate();
-                return items.try_for_each(|(n, item)| item.flatten(&format!("{path}[{n}]"), values, budget));
-            }
-            Contents::Map(entries) => {
-                let dot = if path.is_empty() { "" } else { "." };
-                let mut entries = entries.iter();
-                return entries
-                    .try_for_each(|(key, value)| value.flatten(&[path, dot, key].concat(), values, budget));
-            }
+        let own = match &self.contents {
+            Contents::Scalar { text, .. } => Some(text.as_str()),
+            Contents::List(items) => items.is_empty().then_some("[]"),
+            Contents::Map(entries) => entries.is_empty().then_some("{}"),
         };
-        budget.pay(text.len())?;
-        let former = values.insert(path.to_owned(), (text.to_owned(), self.line));
-        former.is_none().then_some(())
-    }
-}
-
-/// A string as a value: in quotes where it could be taken for something else.
-pub(super) fn string(text: &str) -> String {
-    let words = [
-        "", "~", "null", "true", "false", "yes", "no", "on", "off", "[]", "{}",
-    ];
-    let is_other = words.iter().any(|word| word.eq_ignore_ascii_case(text)) || text.parse::<f64>().is_ok();
-    match is_other || text.starts_with('"') {
-        true => format!("\"{text}\""),
-        false => text.to_owned(),
-    }
-}
-
-/// A key of a format in which a dot in a key does not stand for a level.
-pub(super) fn literal_key(key: &str) -> String {
-    match key.contains(['.', '[', '"']) {
-        true => format!("\"{key}\""),
-        false => key.to_owned(),
+        let words = Vec::from_iter(self.tag.as_deref().into_iter().chain(own));
+        if !words.is_empty() {
+            budget.pay(words.iter().map(|word| word.len()).sum())?;
+            values.push(Value {
+                path: path.into(),
+                text: words.join(" ").into(),
+                line: self.line,
+                verbatim,
+            });
+        }
+        match &self.contents {
+            Contents::Scalar { .. } => Some(()),
+            Contents::List(items) => (items.iter().enumerate())
+                .try_for_each(|(n, item)| item.flatten(&format!("{path}[{n}]"), verbatim, values, budget)),
+            Contents::Map(entries) => entries.iter().try_for_each(|(key, value)| {
+                let dot = if path.is_empty() { "" } else { "." };
+                let verbatim = verbatim.rotate_left(1) | u64::from(key.is_verbatim);
+                value.flatten(&[path, dot, &key.text].concat(), verbatim, values, budget)
+            }),
+        }
     }
 }

@@ -1,34 +1,40 @@
-//! The values in a text of YAML or JSON. Aliases and `<<` are resolved; scalars stay as they are written.
+//! The documents in a text of YAML or JSON. Aliases and `<<` are resolved; scalars stay as they are written.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use granit_parser::{Event, Parser, ScalarStyle};
 
-use super::tree::{Budget, Contents, Tree, Values, literal_key, string};
+use super::document::Document;
+use super::scalars::{is_typed, literal_key, string};
+use super::tree::{Budget, Contents, Key, Tree};
 use crate::configs::line_search::plain;
 use crate::configs::syntax::yaml_input::TightComments;
 use crate::configs::syntax::{SyntaxError, json_comments, yaml};
+
+/// What `!!` stands for.
+const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
 
 /// A mapping or a list whose end has not come yet. Keys and values of a mapping take turns.
 struct Open {
     anchor: usize,
     line: usize,
     is_mapping: bool,
+    tag: Option<Box<str>>,
     items: Vec<Rc<Tree>>,
 }
 
 /// Checks the syntax in the same pass. `None`: the text is valid, but has no path for each value.
-pub(super) fn of_yaml(text: &str) -> Result<Option<Values>, SyntaxError> {
-    let mut reader = Some(Reader::new(false));
+pub(super) fn of_yaml(text: &str) -> Result<Option<Vec<Document>>, SyntaxError> {
+    let mut reader = Some(Reader::new(text, false));
     yaml::check_and_visit(&plain(text), &mut |event, line| {
         reader.take_if(|reader| reader.take(event, line).is_none());
     })?;
     Ok(reader.and_then(Reader::finish))
 }
 
-pub(super) fn of_json(text: &str) -> Option<Values> {
-    let mut reader = Reader::new(true);
+pub(super) fn of_json(text: &str) -> Option<Vec<Document>> {
+    let mut reader = Reader::new(text, true);
     for next in Parser::new(TightComments::new(&json_comments::blanked(text))) {
         let (event, span) = next.ok()?;
         reader.take(&event, span.start.line())?;
@@ -39,21 +45,19 @@ pub(super) fn of_json(text: &str) -> Option<Values> {
 /// Collects the values from the events of a text.
 struct Reader {
     is_json: bool,
-    values: Values,
+    documents: Vec<Document>,
     budget: Budget,
-    n_documents: usize,
     open: Vec<Open>,
     anchors: HashMap<usize, Rc<Tree>>,
     has_ended: bool,
 }
 
 impl Reader {
-    fn new(is_json: bool) -> Self {
+    fn new(text: &str, is_json: bool) -> Self {
         Reader {
             is_json,
-            values: Values::new(),
-            budget: Budget::new(),
-            n_documents: 0,
+            documents: Vec::new(),
+            budget: Budget::for_text(text),
             open: Vec::new(),
             anchors: HashMap::new(),
             has_ended: false,
@@ -63,13 +67,18 @@ impl Reader {
     /// Takes the next event, which begins in this line. `None`: the text has no values.
     fn take(&mut self, event: &Event<'_>, line: usize) -> Option<()> {
         let mut anchor = event.anchor_id().unwrap_or_default();
-        self.budget.pay(0)?;
+        // A directive can give a long prefix to each tag.
+        let tag = event
+            .tag()
+            .map(|tag| tag.to_string().replacen(STANDARD_TAGS, "!!", 1));
+        self.budget.pay(tag.as_ref().map_or(0, String::len))?;
         let tree = match event {
             Event::MappingStart { .. } | Event::SequenceStart { .. } => {
                 self.open.push(Open {
                     anchor,
                     line,
                     is_mapping: matches!(event, Event::MappingStart { .. }),
+                    tag: tag.map(Into::into),
                     items: Vec::new(),
                 });
                 return Some(());
@@ -81,16 +90,15 @@ impl Reader {
                     true => Contents::Map(mapping(&closed.items, self.is_json, &mut self.budget)?),
                     false => Contents::List(closed.items),
                 };
-                Tree::new(contents, closed.line)?
+                Tree::new(contents, closed.tag, closed.line)?
             }
-            Event::Scalar {
-                value, style, tag, ..
-            } => {
+            Event::Scalar { value, style, .. } => {
                 let is_key = self
                     .open
                     .last()
                     .is_some_and(|open| open.is_mapping && open.items.len() % 2 == 0);
-                let text = match (is_key, matches!(style, ScalarStyle::Plain { .. }), tag) {
+                let is_plain = matches!(style, ScalarStyle::Plain { .. }) && tag.is_none();
+                let text = match (is_key, is_plain, tag) {
                     (true, ..) if self.is_json => literal_key(value),
                     (true, ..) => value.to_string(),
                     (_, _, Some(tag)) => format!("{tag} {value}"),
@@ -98,7 +106,7 @@ impl Reader {
                     (_, true, _) => value.to_string(),
                     _ => string(value),
                 };
-                Tree::new(Contents::Scalar(text), line)?
+                Tree::new(Contents::Scalar { text, is_plain }, None, line)?
             }
             Event::Alias { anchor_id, .. } => {
                 anchor = 0;
@@ -114,32 +122,40 @@ impl Reader {
         }
         match (self.open.last_mut(), &tree.contents) {
             (Some(open), _) => open.items.push(tree),
-            (None, Contents::Scalar(text)) if text == "null" => {} // An empty document.
-            (None, Contents::Scalar(_)) => return None,
-            (None, _) => {
-                self.n_documents += 1;
-                let path = (self.n_documents > 1).then(|| format!("#{}", self.n_documents));
-                tree.flatten(&path.unwrap_or_default(), &mut self.values, &mut self.budget)?;
-            }
+            (None, Contents::Scalar { text, .. }) if text == "null" => {} // An empty document.
+            (None, Contents::Scalar { .. }) => return None,
+            (None, _) => self.documents.push(tree.document(&mut self.budget)?),
         }
         Some(())
     }
 
-    fn finish(self) -> Option<Values> {
-        self.has_ended.then_some(self.values)
+    fn finish(self) -> Option<Vec<Document>> {
+        self.has_ended.then_some(self.documents)
     }
 }
 
 /// Own keys count before merged ones, and earlier merged ones before later ones.
-fn mapping(items: &[Rc<Tree>], is_json: bool, budget: &mut Budget) -> Option<BTreeMap<String, Rc<Tree>>> {
-    let mut entries = BTreeMap::new();
+fn mapping(items: &[Rc<Tree>], is_json: bool, budget: &mut Budget) -> Option<Vec<(Key, Rc<Tree>)>> {
+    let (mut entries, mut places) = (Vec::with_capacity(items.len() / 2), HashMap::new());
+    let mut add = |key: Key, value: &Rc<Tree>, is_own: bool| {
+        let place = *places.entry(key.clone()).or_insert(entries.len());
+        match entries.get_mut(place) {
+            None => entries.push((key, value.clone())),
+            Some((_, former)) if is_own => *former = value.clone(),
+            Some(_) => {}
+        }
+    };
     for [key, value] in items.as_chunks::<2>().0 {
-        let Contents::Scalar(key) = &key.contents else {
+        let Contents::Scalar { text, is_plain } = &key.contents else {
             return None;
         };
-        if key != "<<" || is_json {
-            budget.pay(key.len())?;
-            entries.insert(key.clone(), value.clone());
+        if text != "<<" || !is_plain {
+            budget.pay(text.len())?;
+            let key = Key {
+                text: text.as_str().into(),
+                is_verbatim: !is_json && !is_plain && is_typed(text),
+            };
+            add(key, value, true);
             continue;
         }
         let merged = match &value.contents {
@@ -152,10 +168,16 @@ fn mapping(items: &[Rc<Tree>], is_json: bool, budget: &mut Budget) -> Option<BTr
             };
             budget.pay(0)?;
             for (key, value) in more {
-                budget.pay(key.len())?;
-                entries.entry(key.clone()).or_insert_with(|| value.clone());
+                budget.pay(key.text.len())?;
+                add(key.clone(), value, false);
             }
         }
     }
     Some(entries)
+}
+
+/// True for a line that begins a document.
+pub(super) fn is_separator(line: &str) -> bool {
+    line.strip_prefix("---")
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '\t']))
 }

@@ -32,6 +32,15 @@ impl SyntaxError {
         SyntaxError { column, ..self }
     }
 
+    /// A key in the first of these lines that the second one overrides.
+    pub(crate) fn repeated_key(path: &str, [first, last]: [usize; 2]) -> Self {
+        let cause = format!(
+            "the key \"{}\" has no effect here, because line {last} sets it again",
+            short(path)
+        );
+        SyntaxError::in_line(first, cause)
+    }
+
     pub(super) fn in_toml(text: &str, error: &toml::de::Error) -> Self {
         let offset = error.span().map_or(0, |span| span.start);
         SyntaxError {

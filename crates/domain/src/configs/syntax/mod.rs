@@ -145,13 +145,42 @@ pub(super) fn may_parse_toml(text: &str) -> bool {
 
 /// Estimates the memory of the TOML parser from above. The parser has no limit, and two bytes of text can make a whole table.
 fn toml_memory(text: &str) -> usize {
-    let cost = |byte: u8| match byte {
-        b'.' | b'{' | b'[' => 2_000,
-        b',' | b'=' => 400,
-        _ if byte.is_ascii_alphanumeric() || !byte.is_ascii() => 4,
-        _ => 100,
-    };
-    text.bytes().map(cost).fold(0, usize::saturating_add)
+    let (mut rest, mut memory) = (text.as_bytes(), 0_usize);
+    while let Some(first) = rest.first() {
+        let (length, cost) = match first {
+            b'"' | b'\'' | b'#' => (toml_literal_length(rest), 100),
+            b'.' | b'{' | b'[' => (1, 2_000),
+            b',' | b'=' => (1, 400),
+            _ if first.is_ascii_alphanumeric() || !first.is_ascii() => (1, 0),
+            _ => (1, 100),
+        };
+        memory = memory.saturating_add(cost + 4 * length);
+        rest = rest.get(length..).unwrap_or_default();
+    }
+    memory
+}
+
+/// The bytes of the string or the comment at the start. Nothing in them makes a table.
+fn toml_literal_length(text: &[u8]) -> usize {
+    let quotes = [&b"\"\"\""[..], b"'''", b"\"", b"'"];
+    let quote = quotes
+        .into_iter()
+        .find(|quote| text.starts_with(quote))
+        .unwrap_or(b"\n");
+    let mut end = quote.len();
+    while let Some(rest @ [next, ..]) = text.get(end..) {
+        match next {
+            b'\n' | b'\r' if quote.len() == 1 => break,
+            // Up to two further quotes belong to a string of several lines.
+            _ if rest.starts_with(quote) => {
+                let most = if quote.len() == 1 { 1 } else { 5 };
+                return end + rest.iter().take(most).take_while(|it| *it == next).count();
+            }
+            b'\\' if quote[0] == b'"' && matches!(rest.get(1), Some(b'"' | b'\\')) => end += 2,
+            _ => end += 1,
+        }
+    }
+    end
 }
 
 #[cfg(test)]

@@ -133,6 +133,19 @@ fn a_message_is_one_short_printable_line() {
 }
 
 #[test]
+fn only_dots_outside_strings_and_comments_count_for_the_memory_of_toml() {
+    let dots = ".a".repeat(10_000);
+    for (text, may_parse) in [
+        (format!("a = \"\\\"{dots}\" # {dots}\nb = '''\n'{dots}'''"), true),
+        (format!("\" \"{dots}.\" \" = 0"), false),
+        (format!("a = '\\' # '\nb{dots} = 0"), false),
+        (format!("a = {{b = \"\"\"x\"\"\"\", c{dots} = \"\"}}"), false),
+    ] {
+        assert_eq!(may_parse_toml(&text), may_parse, "{text:.30}");
+    }
+}
+
+#[test]
 fn toml_and_types_without_a_syntax_pass() {
     for (kind, text) in [
         ("toml", "\u{feff}a = 1\r\n[b]\r\nc = 'x'"),

@@ -17,12 +17,12 @@ pub(super) use self::place::{Cdata, Place};
 pub use self::xml::is_in_cdata;
 use super::error::PlaceFault;
 use super::escape::Escape;
-use crate::configs::draft::{TEXT, kind_of};
+use crate::configs::draft::{TEXT, kind_as_written};
 use crate::configs::syntax::json_comments;
 
 /// The type for which values are escaped. The extension counts before the type of the release, as it does for Spring.
 pub fn escaped_kind<'a>(data_id: &str, kind: Option<&'a str>) -> &'a str {
-    match kind_of(data_id) {
+    match kind_as_written(data_id) {
         TEXT => kind.unwrap_or(TEXT),
         by_name => by_name,
     }
@@ -31,7 +31,7 @@ pub fn escaped_kind<'a>(data_id: &str, kind: Option<&'a str>) -> &'a str {
 /// The rules for a new version of a secret of this configuration. Where the extension names a format for which all rules are equal,
 /// these are the oldest ones, which earlier releases can restore.
 pub fn newest_escaping(data_id: &str) -> Escaping {
-    match kind_of(data_id) {
+    match kind_as_written(data_id) {
         "json" | "xml" | TEXT => Escaping::V2,
         _ => Escaping::V1,
     }
