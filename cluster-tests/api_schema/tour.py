@@ -80,6 +80,7 @@ def configurations(call):
     call("CheckConfiguration", {"content": "a: [", "type": "yaml"})
     call("PreviewTakeOver", {"content": "a: 1", "source": "a: 2", "type": "yaml", "keys": ["a"]})
     call("PreviewChangedKeys", {"before": "a: 1", "after": "a: 2", "type": "yaml"})
+    call("PreviewMerge", {"base": "a: 1", "mine": "a: 2", "theirs": "a: 3", "type": "yaml", "choices": ["mine"]})
     call("ListKeyVersions", key="a")
     call("UnpackConfigurations", b"a: 1")
     call("SetBaselines", {"items": [{"group": "G", "name": "a", "baseline": {"before": None, "after": "0" * 32}}]})

@@ -26,7 +26,7 @@ async fn an_edit_has_its_keys_or_the_reason_why_not() -> Result<()> {
     )
     .await?;
     let keys = json!([
-        {"path": "l[0]", "selector": "l[+0]", "before": null, "after": "id: b\nat: 2"},
+        {"path": "l[0]", "selector": "l[+0]", "before": null, "after": "id: b\nat: 2", "label": "l b"},
         {"path": "n", "selector": "n", "before": "1", "after": "3"},
     ]);
     assert_eq!(found["keys"], keys);
@@ -161,6 +161,150 @@ async fn the_command_takes_over_one_item_and_keeps_the_line_ends() -> Result<()>
     assert_eq!(
         shell.ok("rollcall config get a.yaml").await?,
         "\u{feff}l:\r\n- id: b\r\n- id: a\r\n"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_merge_asks_about_a_disputed_key_and_keeps_all_other_edits() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let [a, ..] = callers(&cluster).await;
+    let (path, base) = ("configuration/merge?name=a", "routes:\n- id: pay\n  uri: old\n");
+    let (mine, theirs) = (
+        base.replace("old", "mine\n  order: 1"),
+        base.replace("old", "theirs\n- id: docs"),
+    );
+    let mut body = json!({"type": "yaml", "base": base, "mine": mine, "theirs": theirs});
+    let asked = a.post(path, body.clone()).await?;
+    let conflict = json!({
+        "path": "routes[0].uri", "label": "route pay", "line": 3, "choices": ["theirs", "mine"],
+        "base": "  uri: old", "mine": "  uri: mine", "theirs": "  uri: theirs",
+    });
+    assert_eq!(
+        json!([asked["content"], asked["conflicts"]]),
+        json!([null, [conflict]])
+    );
+    body["choices"] = json!(["theirs"]);
+    let merged = a.post(path, body.clone()).await?;
+    assert_eq!(
+        merged["content"],
+        base.replace("old", "theirs\n  order: 1\n- id: docs")
+    );
+    body["choices"] = json!(["both"]);
+    invalid(&a, Method::POST, path, Some(body), "choices").await
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_history_follows_its_item_across_pages_mistakes_and_a_lost_type() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let [a, ..] = callers(&cluster).await;
+    let (shell, id) = Shell::in_own_namespace(cluster.node(0)).await?;
+    let (name, mut version) = (format!("namespace={id}&name=shop-dev"), "0".to_owned());
+    for (kind, content) in [
+        ("yaml", "routes: [{id: pay, max-idle: 1}]"),
+        ("yaml", "routes: [{id: pay, max-idle: 2}]"),
+        ("yaml", "routes: ["),
+        ("yaml", "routes: [{id: auth}, {id: pay, max-idle: 2}]"),
+        ("text", "routes: [{id: auth}, {id: cart}, {id: pay, maxIdle: 3}]"),
+    ] {
+        let body = json!({"content": content, "type": kind, "baseVersion": version});
+        version = super::version(&a.put(&format!("configuration?{name}"), body).await?)?;
+    }
+    let path = format!("configuration/key-history?{name}&key=routes[2].max-idle");
+    let history = a.all(&path).await?;
+    let brief = |it: &Value| json!(["path", "before", "after"].map(|field| &it["keys"][0][field]));
+    let expected = json!([
+        ["routes[2].maxIdle", "2", "3"],
+        ["routes[1].max-idle", null, "2"],
+        [null, null, null],
+        ["routes[0].max-idle", "1", "2"],
+        ["routes[0].max-idle", null, "1"],
+    ]);
+    assert_eq!(Value::from_iter(history.iter().map(brief)), expected);
+    assert_eq!(a.all(&format!("{path}&limit=1")).await?, history);
+    let command = "rollcall config history shop-dev --key 'routes[2].maxIdle' 2>&1";
+    shell
+        .shows(command, &["routes[0].max-idle (route pay) 1 2"])
+        .await?;
+    let command = "rollcall config search 'routes[2].max-idle' 2>&1";
+    shell
+        .shows(command, &["1 content could be read only by line"])
+        .await
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn the_commands_name_the_profile_and_take_over_only_that() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let [a, ..] = callers(&cluster).await;
+    let (shell, id) = Shell::in_own_namespace(cluster.node(0)).await?;
+    let content = |east: &str, west: &str| {
+        format!("url=local\n#---\nspring.profiles=east\nurl={east}\n#---\nspring.profiles=west\nurl={west}\n")
+    };
+    for (name, content) in [("a", content("e", "w")), ("b", content("e2", "w2"))] {
+        publish(
+            &a,
+            &format!("namespace={id}&name={name}.properties"),
+            &content,
+            "0",
+        )
+        .await?;
+    }
+    let diff = format!("rollcall config diff a.properties --against {id} --against-name b.properties");
+    shell.shows(&diff, &["+ #2.url (profile east): e2"]).await?;
+    let take =
+        |key| format!("rollcall config take-over a.properties '{key}' --from {id} --from-name b.properties");
+    let hint = "write one of '#2.url' (profile east), '#3.url' (profile west)";
+    shell.fails(&take("url"), 1, hint).await?;
+    shell.shows(&(take("#3.url") + " 2>&1"), &["published"]).await?;
+    assert_eq!(
+        shell.ok("rollcall config get a.properties").await?,
+        content("e", "w2")
+    );
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn an_overtaken_edit_is_merged_at_a_terminal_and_kept_without_one() -> Result<()> {
+    let cluster = OPEN.get().await;
+    cluster.all_vote().await;
+    let (shell, _) = Shell::in_own_namespace(cluster.node(0)).await?;
+    // The first time, somebody else publishes while the editor is open.
+    let editor = "if [ -e theirs ]; then rollcall config put a.yaml theirs && rm theirs && cp mine \"$1\"; else cp \"$1\" seen; fi";
+    std::fs::write(shell.home().join("editor"), editor)?;
+    let edit = async |theirs: &str, command: &str| {
+        shell
+            .ok(r"printf 'a: 1\nb: 1\n' | rollcall config put a.yaml -")
+            .await?;
+        std::fs::write(shell.home().join("mine"), "a: 2\nb: 1\n")?;
+        std::fs::write(shell.home().join("theirs"), theirs)?;
+        let printed = shell
+            .ok(&format!(
+                "export TMPDIR=$PWD VISUAL='sh editor'; {command} 2>&1 || true"
+            ))
+            .await?;
+        anyhow::Ok((printed, shell.ok("rollcall config get a.yaml").await?))
+    };
+    let command = "rollcall config edit a.yaml";
+    let answering = |word| format!("echo {word} | script --quiet --return --command '{command}' /dev/null");
+    let (other_key, same_key) = ("a: 1\r\nb: 3\r\n", "a: 3\nb: 3\n");
+    for (theirs, command, text, published) in [
+        (other_key, answering("y"), "a: 1 -> 2", "a: 2\r\nb: 3\r\n"),
+        (other_key, answering("n"), "your text is in", other_key),
+        (other_key, command.to_owned(), "your text is in", other_key),
+        (same_key, answering("y"), "line 1 still has the marker", same_key),
+    ] {
+        let (printed, content) = edit(theirs, &command).await?;
+        ensure!(
+            printed.contains(text) && content == published,
+            "{command}: {printed}\n{content}"
+        );
+    }
+    assert_eq!(
+        shell.ok("cat seen").await?,
+        "<<<<<<< yours\na: 2\n=======\na: 3\n>>>>>>> theirs\nb: 3\n"
     );
     Ok(())
 }

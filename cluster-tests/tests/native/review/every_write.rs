@@ -17,11 +17,12 @@ const REQUEST_TYPES: &str = include_str!("../../../../crates/wire/src/grpc/paylo
 /// The subjects of Nacos routes that are no configurations.
 const OTHER_SUBJECTS: [&str; 6] = ["service", "services", "namespace", "cluster", "users", "public"];
 /// Native calls that a writer of configurations may make, and that publish nothing unreviewed.
-const HARMLESS_CALLS: [&str; 14] = [
+const HARMLESS_CALLS: [&str; 15] = [
     "PUT configurations/baselines",
     "POST configuration/changed-keys",
     "POST configuration/check",
     "POST configurations/unpack",
+    "POST configuration/merge",
     "POST configuration/take-over",
     "POST lists",
     "POST proposal",

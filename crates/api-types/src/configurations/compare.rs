@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::configuration::ConfigurationType;
+use super::keys::{KeyChangeCause, KeyObstacle};
 use crate::{May, Name, Paging, U64, default_namespace};
 
 /// What to compare. The left side has `namespace`, `group` and `name`. For the right side, each part that is left out is
@@ -104,12 +105,52 @@ pub struct Comparison {
     pub difference_count: usize,
 }
 
-/// A key or a line that differs. Values and lines are cut after 1,000 characters, with `…`.
+/// Two configurations that differ.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema), schemars(rename = "Comparison"))]
+#[non_exhaustive]
+pub struct LabelledComparison {
+    /// How they differ.
+    #[serde(flatten)]
+    pub comparison: Comparison,
+    /// One for each of `differences`. Left out if none has anything to say.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<DifferenceLabel>,
+    /// Why lines were compared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<KeyObstacle>,
+}
+
+impl From<Comparison> for LabelledComparison {
+    fn from(comparison: Comparison) -> Self {
+        LabelledComparison {
+            comparison,
+            labels: Vec::new(),
+            obstacle: None,
+        }
+    }
+}
+
+/// What people need to know about a key that differs.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[non_exhaustive]
+pub struct DifferenceLabel {
+    /// What a person would call its place, such as `profile prod, route pay`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
+    /// Why it differs, if its values do not show that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<KeyChangeCause>,
+}
+
+/// A key or a line that differs. Values and lines are cut to 1,000 characters around their first difference, with `…`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Difference {
-    /// The key path, such as `servers[0].port`; null in a comparison by line. Keys of a second YAML document begin with `#2.`.
+    /// The key path, such as `servers[0].port`; null in a comparison by line. Keys of a second document begin with `#2.`.
+    /// Documents are matched by their profiles, and have the number of the left side if that has the key.
     pub path: Option<String>,
     /// The left value or line; null if the left side lacks it.
     pub left: Option<String>,
@@ -148,6 +189,6 @@ pub struct TakeOverResult {
     /// The number of all keys that differ.
     pub key_count: usize,
     /// The new content, with LF and without a byte order mark. Null unless exactly the chosen keys can change: an alias
-    /// shares its value, and an item of a list needs those before it.
+    /// shares its value, an item of a list needs those before it, and the number of a document may mean two profiles.
     pub content: Option<String>,
 }

@@ -23,7 +23,8 @@ pub struct ChangedKeysBody {
     pub type_before: Option<ConfigurationType>,
 }
 
-/// A key that changes, or an item of a list that comes or goes. Texts are cut after 1,000 characters, with `…`.
+/// A key that changes, or an item of a list that comes or goes. Texts are cut to 1,000 characters, with `…`, and
+/// values around their first difference.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -32,12 +33,30 @@ pub struct ChangedKey {
     /// The key path in the new content, or else in the old one.
     pub path: String,
     /// Names this change in the `keys` of a take-over: the path, with `[+2]` for a new item, `[-2]` for a removed one, and
-    /// `[1~2]` for one that shifts.
+    /// `[1~2]` for one that shifts. Documents have `#+2`, `#-2` and `#2~3`.
     pub selector: String,
     /// The old value; null if there is none. An item has a line for each of its keys.
     pub before: Option<String>,
     /// The new value, likewise.
     pub after: Option<String>,
+    /// What a person would call its place, such as `profile prod, route pay`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
+    /// Why it changes, if no value was edited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<KeyChangeCause>,
+}
+
+/// Why an application reads a key differently, although no value was edited.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub enum KeyChangeCause {
+    /// Two documents with this key have changed places, so that another value wins.
+    DocumentOrder,
+    /// YAML converts a key or the value on one side only, as it does with `on` and not with `"on"`.
+    Conversion,
 }
 
 /// Why the keys of a content are not known.
@@ -50,7 +69,7 @@ pub enum KeyObstacle {
     Format,
     /// It has a syntax error.
     Syntax,
-    /// It has more than 64 levels or about 50,000 values, or a value without a key of its own.
+    /// It has more than 64 levels or about 50,000 values, aliases that multiply it, or a value without a key of its own.
     Structure,
     /// Clients encrypt it.
     Encrypted,
@@ -81,7 +100,8 @@ pub struct KeyHistoryQuery {
     /// The configuration.
     #[serde(flatten)]
     pub name: Name,
-    /// A key path of 1 to 1,000 bytes, such as `spring.redis.host`. It also means the keys below it, in each YAML document.
+    /// A key path of 1 to 1,000 bytes, such as `spring.redis.host`. It also means the keys below it and
+    /// its other spellings, in each document unless it names one. Positions are those of the newest version.
     pub key: String,
     /// The page.
     #[serde(flatten)]

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::configuration::{ConfigurationAttributes, ConfigurationType, GrayRelease, Revision};
-use crate::{May, Name, Paging, Sort, U64};
+use crate::{May, Name, Page, Paging, Sort, U64};
 
 /// Which configurations are wanted. All filters must hold. Parts of texts match in upper and lower case.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -36,6 +36,28 @@ pub struct ConfigurationsQuery {
     /// The page.
     #[serde(flatten)]
     pub paging: Paging,
+}
+
+/// A page of configurations.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema), schemars(rename = "ConfigurationSummaryPage"))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ConfigurationsPage {
+    /// The page.
+    #[serde(flatten)]
+    pub page: Page<ConfigurationSummary>,
+    /// The number of contents that a search has read only by line for this page, although they have all words of `content` and
+    /// may have it as a key. Left out if there are none.
+    #[serde(default, skip_serializing_if = "crate::scalars::is_zero")]
+    pub read_by_line: usize,
+}
+
+impl ConfigurationsPage {
+    /// A page, and the number of contents that were read only by line.
+    pub fn new(page: Page<ConfigurationSummary>, read_by_line: usize) -> Self {
+        ConfigurationsPage { page, read_by_line }
+    }
 }
 
 /// A configuration without its content. One that has only gray releases has the version 0.

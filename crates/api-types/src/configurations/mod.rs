@@ -6,6 +6,8 @@ mod configuration;
 mod keys;
 mod list;
 mod listeners;
+mod merge;
+mod plain_pages;
 mod transfer;
 mod writes;
 
@@ -14,18 +16,24 @@ pub use self::baselines::{
     NamedBaseline,
 };
 pub use self::compare::{
-    CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, TakeOverBody,
-    TakeOverResult,
+    CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, DifferenceLabel,
+    LabelledComparison, TakeOverBody, TakeOverResult,
 };
 pub use self::configuration::{
     Configuration, ConfigurationAttributes, ConfigurationQuery, ConfigurationType, ConfigurationVersion,
     GrayRelease, GrayReleaseQuery, GrayReleaseWithContent, Revision, VersionChange, VersionsQuery,
 };
-pub use self::keys::{ChangedKey, ChangedKeys, ChangedKeysBody, KeyHistoryQuery, KeyObstacle, KeyVersion};
-pub use self::list::{ConfigurationFilters, ConfigurationSummary, ConfigurationsQuery, MatchingLine};
+pub use self::keys::{
+    ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyHistoryQuery, KeyObstacle, KeyVersion,
+};
+pub use self::list::{
+    ConfigurationFilters, ConfigurationSummary, ConfigurationsPage, ConfigurationsQuery, MatchingLine,
+};
 pub use self::listeners::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
 };
+pub use self::merge::{MergeBody, MergeChoice, MergeConflict, MergeResult};
+pub use self::plain_pages::{CompareConfigurations, ListConfigurations};
 pub use self::transfer::{
     CloneBody, ClonedName, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy, TransferReport,
     TransferredItem, UnpackedConfiguration, UnpackedFile,
@@ -41,7 +49,7 @@ crate::endpoints! {
     ///
     /// Without `sort`, the order is that of namespace, group and name. Removed ones come in the order of their removal,
     /// the newest first.
-    ListConfigurations: GET "configurations" (ConfigurationsQuery, Nothing) -> Json<Page<ConfigurationSummary>>;
+    SearchConfigurations as ListConfigurations: GET "configurations" (ConfigurationsQuery, Nothing) -> Json<ConfigurationsPage>;
     /// Lists the groups, applications and tags that the configurations of a namespace have.
     GetConfigurationFilters: GET "configurations/filters" (InNamespace, Nothing) -> Json<ConfigurationFilters>;
     /// Reads a configuration, or one of its versions.
@@ -58,7 +66,7 @@ crate::endpoints! {
     ListKeyVersions: GET "configuration/key-history" (KeyHistoryQuery, Nothing) -> Json<Page<KeyVersion>>;
     /// Says which keys an edit changes. Changes nothing.
     ///
-    /// Unlike a comparison, it follows the items of a list in YAML and JSON when they shift.
+    /// Unlike a comparison, it follows the items of a list in YAML, JSON and properties when they shift.
     PreviewChangedKeys: POST "configuration/changed-keys" (Name, Json<ChangedKeysBody>) -> Json<ChangedKeys>;
     /// Publishes a former version anew, with its attributes.
     ///
@@ -72,6 +80,10 @@ crate::endpoints! {
     ///
     /// All other keys, the comments and the layout stay.
     PreviewTakeOver: POST "configuration/take-over" (Name, Json<TakeOverBody>) -> Json<TakeOverResult>;
+    /// Merges two edits of a content, and returns the result or the conflicts. Changes nothing.
+    ///
+    /// YAML, JSON and properties are merged by keys, and other contents by lines. After conflicts, call it again with `choices`.
+    PreviewMerge: POST "configuration/merge" (Name, Json<MergeBody>) -> Json<MergeResult>;
     /// Reads a gray release with its content.
     GetGrayRelease: GET "configuration/gray" (GrayReleaseQuery, Nothing) -> Json<GrayReleaseWithContent>;
     /// Starts or changes a gray release: another content for some IP addresses, or for the clients with a tag.
@@ -83,7 +95,7 @@ crate::endpoints! {
     /// Compares the contents in two namespaces, or those of two configurations.
     ///
     /// Lists only what differs, and only names that the caller may read on both sides.
-    CompareConfigurations: GET "compare" (CompareQuery, Nothing) -> Json<Page<Comparison>>;
+    CompareWithLabels as CompareConfigurations: GET "compare" (CompareQuery, Nothing) -> Json<Page<LabelledComparison>>;
     /// Exports configurations of a namespace as a zip file, in the form of Nacos.
     ExportConfigurations: GET "configurations/export" (ExportQuery, Nothing) -> Zip;
     /// Imports a zip file into a namespace.

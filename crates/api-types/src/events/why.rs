@@ -56,6 +56,60 @@ pub struct Explanation {
     pub has_older: bool,
 }
 
+/// Why instances are in their states.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema), schemars(rename = "Explanation"))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ExplanationWithListeners {
+    /// The instances and their services.
+    #[serde(flatten)]
+    pub explanation: Explanation,
+    /// Those `fetched` of the instances that only the listeners of other applications at the same address have fetched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fetched_by_others: Vec<ForeignFetch>,
+}
+
+impl ExplanationWithListeners {
+    /// An explanation, and the fetches in it that are not those of their instances.
+    pub fn new(explanation: Explanation, fetched_by_others: Vec<ForeignFetch>) -> Self {
+        ExplanationWithListeners {
+            explanation,
+            fetched_by_others,
+        }
+    }
+}
+
+/// A change that the address of an instance has fetched, but not its process.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[non_exhaustive]
+pub struct ForeignFetch {
+    /// The service of the instance.
+    pub service: Name,
+    /// Its IP address.
+    pub ip: String,
+    /// Its port.
+    pub port: u16,
+    /// The version of the content.
+    pub version: U64,
+    /// An application that has fetched it, if one says its name.
+    pub application: Option<String>,
+}
+
+impl ForeignFetch {
+    /// The fetch of a version at the address of an instance.
+    pub fn new(instance: &InstanceExplanation, version: U64, application: Option<String>) -> Self {
+        ForeignFetch {
+            service: instance.service.clone(),
+            ip: instance.ip.clone(),
+            port: instance.port,
+            version,
+            application,
+        }
+    }
+}
+
 /// The state of a service.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]

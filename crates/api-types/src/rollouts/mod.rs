@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::preview::{RolloutApplication, RolloutPreview, RolloutService, RolloutSignal};
-use crate::configurations::{ConfigurationType, PublishBody};
+use crate::configurations::{ConfigurationAttributes, ConfigurationType, PublishBody};
 use crate::{Json, May, Name, Nothing, Page, Paging, Span, Time, U64};
 
 crate::endpoints! {
@@ -20,6 +20,8 @@ crate::endpoints! {
     ///
     /// 404 when the rollout was dismissed, or the history has dropped the content.
     GetRolloutContent: GET "rollout/content" (Name, Nothing) -> Json<RolloutContent>;
+    /// Reads the attributes that the last rollout of a configuration publishes with its content.
+    GetRolloutAttributes: GET "rollout/attributes" (Name, Nothing) -> Json<ConfigurationAttributes>;
     /// Checks a plan, and says how many listeners each step would reach. Changes nothing, and asks no health path.
     PreviewRollout: POST "rollout/preview" (Name, Json<RolloutPlan>) -> Json<RolloutPreview>;
     /// Says what a start with this body would do, or why it would be refused. Changes nothing.

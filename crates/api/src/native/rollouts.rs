@@ -1,9 +1,10 @@
 //! Handlers for rollouts.
 
 use rollcall_api_types::Page;
+use rollcall_api_types::configurations::ConfigurationAttributes;
 use rollcall_api_types::rollouts::{
-    CheckRollout, ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts,
-    PreviewRollout, Rollout, RolloutContent, RolloutPreview, RolloutStatus, StartRollout,
+    CheckRollout, ControlRollout, DismissRollout, GetRollout, GetRolloutAttributes, GetRolloutContent,
+    ListRollouts, PreviewRollout, Rollout, RolloutContent, RolloutPreview, RolloutStatus, StartRollout,
 };
 use rollcall_app::rollouts::{control, preview, start, status};
 use rollcall_node::{Subject, Verb};
@@ -21,6 +22,7 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row::<GetRollout, _>(Verb::Read, configuration, get),
         row::<GetRolloutContent, _>(Verb::Read, configuration, content),
+        row::<GetRolloutAttributes, _>(Verb::Read, configuration, attributes),
         row::<PreviewRollout, _>(Verb::Read, configuration, preview_plan),
         row::<CheckRollout, _>(Verb::Read, configuration, check).with_texts(),
         row::<StartRollout, _>(Verb::Write, configuration, begin).with_texts(),
@@ -39,6 +41,10 @@ async fn list(request: Request<ListRollouts>) -> Result<Page<Rollout>, Failure> 
 
 async fn get(request: Request<GetRollout>) -> Result<RolloutStatus, Failure> {
     Ok(status::status(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn attributes(request: Request<GetRolloutAttributes>) -> Result<ConfigurationAttributes, Failure> {
+    Ok(status::attributes(request.app.application(), &request.query).await?)
 }
 
 async fn content(request: Request<GetRolloutContent>) -> Result<RolloutContent, Failure> {

@@ -143,7 +143,7 @@ pub(super) fn attributes(key: &ConfigurationKey, release: &Release) -> Configura
     attributes_of(key.data_id(), &release.attributes)
 }
 
-pub(super) fn attributes_of(data_id: &str, said: &Attributes) -> ConfigurationAttributes {
+pub(crate) fn attributes_of(data_id: &str, said: &Attributes) -> ConfigurationAttributes {
     let text = |text: &Option<SmolStr>| text.as_deref().unwrap_or_default().to_owned();
     ConfigurationAttributes {
         kind: type_of(effective_kind(data_id, said)),

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use rollcall_api_types::configurations::{ChangedKey, ChangedKeys, ChangedKeysBody, KeyObstacle};
+use rollcall_api_types::configurations::{
+    ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyObstacle,
+};
 use rollcall_core::Limit;
-use rollcall_domain::configs::differences::{KeyChange, KeyChanges, Keys, KeysError, Typed};
+use rollcall_domain::configs::differences::{ChangeCause, KeyChange, KeyChanges, Keys, KeysError, Typed};
 use rollcall_node::Node;
 use tokio::time::Instant;
 
@@ -29,7 +31,11 @@ impl Configurations {
         app.executor().node().limits().check(Limit::Message, longest)?;
         let compare = move |_: &Node, _| {
             let before = keys_of(kind_of(body.type_before.unwrap_or(body.kind)), &body.before);
-            between(&before, &keys_of(kind_of(body.kind), &body.after))
+            between(
+                &before,
+                &keys_of(kind_of(body.kind), &body.after),
+                &mut |before, after| KeyChanges::between(before, after, Some(alignment_deadline())),
+            )
         };
         Ok(app.scans().page(compare).await)
     }
@@ -40,27 +46,44 @@ pub(super) fn alignment_deadline() -> std::time::Instant {
 }
 
 pub(super) fn keys_of(kind: &str, text: &str) -> KnownKeys {
-    Keys::of(Typed { kind, text }).map_err(|error| match error {
+    Keys::of(Typed { kind, text }).map_err(obstacle)
+}
+
+pub(super) fn obstacle(error: KeysError) -> KeyObstacle {
+    match error {
         KeysError::Format => KeyObstacle::Format,
         KeysError::Syntax => KeyObstacle::Syntax,
         _ => KeyObstacle::Structure,
-    })
+    }
 }
 
-pub(super) fn between(before: &KnownKeys, after: &KnownKeys) -> ChangedKeys {
-    let mut changes = ChangedKeys::default();
+/// What `compare` finds, if the new keys are known. Unknown old ones count as none.
+pub(super) fn between(
+    before: &KnownKeys,
+    after: &KnownKeys,
+    compare: &mut dyn FnMut(&Keys, &Keys) -> KeyChanges,
+) -> ChangedKeys {
+    let found = after
+        .as_ref()
+        .map(|after| compare(before.as_ref().unwrap_or(&Keys::default()), after));
+    let mut changes = changed_keys(found.unwrap_or_default());
     changes.obstacle_before = before.as_ref().err().copied();
     changes.obstacle_after = after.as_ref().err().copied();
-    if let Ok(after) = after {
-        let found = KeyChanges::between(
-            before.as_ref().unwrap_or(&Keys::default()),
-            after,
-            Some(alignment_deadline()),
-        );
-        changes.key_count = found.count;
-        changes.keys = found.listed.into_iter().map(changed_key).collect();
-    }
     changes
+}
+
+pub(super) fn changed_keys(found: KeyChanges) -> ChangedKeys {
+    let mut changes = ChangedKeys::default();
+    changes.key_count = found.count;
+    changes.keys = found.listed.into_iter().map(changed_key).collect();
+    changes
+}
+
+pub(super) fn cause(cause: ChangeCause) -> KeyChangeCause {
+    match cause {
+        ChangeCause::DocumentOrder => KeyChangeCause::DocumentOrder,
+        _ => KeyChangeCause::Conversion,
+    }
 }
 
 fn changed_key(change: KeyChange) -> ChangedKey {
@@ -69,5 +92,7 @@ fn changed_key(change: KeyChange) -> ChangedKey {
     key.selector = change.selector;
     key.before = change.before;
     key.after = change.after;
+    key.label = change.label;
+    key.cause = change.cause.map(cause);
     key
 }

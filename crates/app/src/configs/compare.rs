@@ -5,13 +5,14 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use rollcall_api_types::configurations::{
-    CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference,
+    CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, DifferenceLabel,
+    LabelledComparison,
 };
 use rollcall_api_types::{ApiError, DEFAULT_GROUP, Page, U64};
 use rollcall_consensus::parts::configurations::{Release, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
-use rollcall_domain::configs::differences::{self as by_content, Differences, Typed};
+use rollcall_domain::configs::differences::{self as by_content, LabelledDifferences, Typed};
 use rollcall_domain::configs::draft::{self, effective_kind, is_encrypted};
 use rollcall_domain::configs::table::Table;
 use rollcall_node::rights::Scope;
@@ -19,6 +20,7 @@ use rollcall_node::{Node, Subject};
 use tokio::time::Instant;
 
 use super::api_values::{cursor_after, key_in, name_of, namespace_id, not_found};
+use super::changed_keys::{cause, obstacle};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
 use crate::request::scans::PAGE_TIME;
@@ -59,6 +61,20 @@ pub async fn page(
     sender: &Sender,
     query: &CompareQuery,
 ) -> Result<Page<Comparison>, RequestError> {
+    Ok(labelled_page(app, sender, query)
+        .await?
+        .map(|item| item.comparison))
+}
+
+/// The same, with the labels of the keys.
+///
+/// # Errors
+/// As [`page`].
+pub async fn labelled_page(
+    app: &Application,
+    sender: &Sender,
+    query: &CompareQuery,
+) -> Result<Page<LabelledComparison>, RequestError> {
     let (after, limit) = (key_in(&query.paging)?, query.paging.limit.get());
     let areas = areas(query)?;
     let (pairs, mut last) = match &query.name {
@@ -80,7 +96,7 @@ pub async fn page(
     let mut rest = pairs.into_iter();
     while let Some(pair) = rest.next() {
         let item = compared(app, sender, &pair).await?;
-        n_differences += item.differences.len();
+        n_differences += item.comparison.differences.len();
         items.push(item);
         if rest.len() > 0
             && (items.len() == limit || n_differences >= PAGE_DIFFERENCES || Instant::now() >= deadline)
@@ -200,7 +216,11 @@ fn differing(
     (known.filter(differs).collect(), end)
 }
 
-async fn compared(app: &Application, sender: &Sender, pair: &[Side; 2]) -> Result<Comparison, RequestError> {
+async fn compared(
+    app: &Application,
+    sender: &Sender,
+    pair: &[Side; 2],
+) -> Result<LabelledComparison, RequestError> {
     let [left, right] = pair.each_ref().map(|(key, release)| ComparedSide {
         name: name_of(key),
         version: U64(release.as_ref().map_or(0, |release| release.version)),
@@ -212,39 +232,48 @@ async fn compared(app: &Application, sender: &Sender, pair: &[Side; 2]) -> Resul
         [(_, None), _] => (
             ComparisonResult::OnlyRight,
             ComparedBy::Nothing,
-            Differences::default(),
+            LabelledDifferences::default(),
         ),
         [_, (_, None)] => (
             ComparisonResult::OnlyLeft,
             ComparedBy::Nothing,
-            Differences::default(),
+            LabelledDifferences::default(),
         ),
         [(a, Some(left)), (b, Some(right))] if is_secret(a, left) || is_secret(b, right) => (
             ComparisonResult::Different,
             ComparedBy::Nothing,
-            Differences::default(),
+            LabelledDifferences::default(),
         ),
         [(a, Some(left)), (b, Some(right))] => {
             let found = differences(app, (a, left), (b, right)).await?;
-            let by = if found.is_by_key {
+            let by = if found.obstacle.is_none() {
                 ComparedBy::Key
             } else {
                 ComparedBy::Line
             };
-            match found.count {
+            match found.found.count {
                 0 => (ComparisonResult::Equivalent, by, found),
                 _ => (ComparisonResult::Different, by, found),
             }
         }
     };
-    Ok(Comparison {
+    let mut item = LabelledComparison::from(Comparison {
         left,
         right,
         result,
         by,
-        differences: found.listed.into_iter().map(difference).collect(),
-        difference_count: found.count,
-    })
+        differences: found.found.listed.into_iter().map(difference).collect(),
+        difference_count: found.found.count,
+    });
+    item.obstacle = found.obstacle.map(obstacle);
+    if found.labels.iter().any(|label| *label != (None, None)) {
+        item.labels.extend(found.labels.into_iter().map(|(label, why)| {
+            let mut shown = DifferenceLabel::default();
+            (shown.label, shown.cause) = (label, why.map(cause));
+            shown
+        }));
+    }
+    Ok(item)
 }
 
 pub(super) fn difference(one: by_content::Difference) -> Difference {
@@ -262,7 +291,7 @@ async fn differences(
     app: &Application,
     left: (&ConfigurationKey, &Release),
     right: (&ConfigurationKey, &Release),
-) -> Result<Differences, RequestError> {
+) -> Result<LabelledDifferences, RequestError> {
     let kinds = [left, right].map(|(key, release)| effective_kind(key.data_id(), &release.attributes));
     let configurations = app.configurations();
     let texts = [
@@ -275,7 +304,7 @@ async fn differences(
             kind: kinds[side],
             text: &texts[side],
         });
-        Differences::between(left, right, deadline.into_std())
+        LabelledDifferences::between(left, right, deadline.into_std())
     };
     Ok(app.scans().page(compare).await)
 }

@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use rollcall_api_types::Time;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::{ConfigurationKey, Metrics, Now};
+use rollcall_node::ConnectionId;
 use smol_str::SmolStr;
 
 /// Number of fetches that are kept.
@@ -22,6 +23,27 @@ pub(crate) struct Fetch {
     pub(crate) version: u64,
     pub(crate) is_gray: bool,
     pub(crate) time: Time,
+    pub(crate) listener: FetchingListener,
+}
+
+/// What tells the listeners at one address apart.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct FetchingListener {
+    /// `None` for a long poll.
+    pub connection: Option<ConnectionId>,
+    /// The name of its application, if it says one.
+    pub application: Option<SmolStr>,
+}
+
+impl FetchingListener {
+    /// A listener with this connection and application.
+    pub fn new(connection: Option<ConnectionId>, application: Option<SmolStr>) -> Self {
+        FetchingListener {
+            connection,
+            application,
+        }
+    }
 }
 
 impl Fetch {
@@ -45,6 +67,18 @@ impl Fetches {
         release: &Release,
         now: Now,
     ) {
+        self.note_of(FetchingListener::default(), (ip, remote_ip), key, release, now);
+    }
+
+    /// The same for a listener of which more is known.
+    pub fn note_of(
+        &self,
+        listener: FetchingListener,
+        (ip, remote_ip): (&SmolStr, Option<SmolStr>),
+        key: &ConfigurationKey,
+        release: &Release,
+        now: Now,
+    ) {
         let fetch = Fetch {
             ip: ip.clone(),
             remote_ip,
@@ -52,6 +86,7 @@ impl Fetches {
             version: release.version,
             is_gray: release.audience.is_some(),
             time: Time(now.wall.0),
+            listener,
         };
         let mut all = self.0.lock();
         if all.len() == MAX_FETCHES {

@@ -114,11 +114,13 @@ impl Filter {
         }
     }
 
-    /// The item with its matching lines. `None` when the filter of the content does not hold.
+    /// The item with its matching lines. `None` when the filter of the content does not hold. Counts the contents that it
+    /// can read only by line.
     pub(super) fn search(
         &self,
         rows: &dyn ReadRows,
         mut item: ConfigurationSummary,
+        n_by_line: &mut usize,
     ) -> Result<Option<ConfigurationSummary>, RowsError> {
         let Some(phrase) = &self.content else {
             return Ok(Some(item));
@@ -130,17 +132,19 @@ impl Filter {
             .filter(|_| !item.attributes.encrypted);
         for version in readable.collect::<Vec<U64>>() {
             let text = part::text(rows, version.0)?.unwrap_or_default();
-            let (lines, n_lines) = phrase.lines_and_keys_in(Typed {
+            let found = phrase.findings_in(Typed {
                 kind: kind_of(item.attributes.kind),
                 text: &String::from_utf8_lossy(&text),
             });
-            item.match_count += n_lines;
-            item.matches.extend(lines.into_iter().map(|found| MatchingLine {
-                version,
-                line: found.line,
-                column: found.column,
-                text: found.text,
-            }));
+            item.match_count += found.n_lines;
+            *n_by_line += usize::from(found.is_only_by_line);
+            item.matches
+                .extend(found.lines.into_iter().map(|found| MatchingLine {
+                    version,
+                    line: found.line,
+                    column: found.column,
+                    text: found.text,
+                }));
         }
         item.matches.truncate(SHOWN_LINES);
         Ok((item.match_count > 0).then_some(item))

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use rollcall_api_types::configurations::{ConfigurationFilters, ConfigurationSummary, ConfigurationsQuery};
+use rollcall_api_types::configurations::{
+    ConfigurationFilters, ConfigurationSummary, ConfigurationsPage, ConfigurationsQuery,
+};
 use rollcall_api_types::{ApiError, Cursor, Limit, Page, Paging, Sort};
 use rollcall_consensus::parts::configurations::{self as part, Entry, What, Which};
 use rollcall_consensus::tables::{ReadRows, RowsError};
@@ -58,23 +60,39 @@ pub async fn page(
     sender: &Sender,
     query: &ConfigurationsQuery,
 ) -> Result<Page<ConfigurationSummary>, RequestError> {
+    Ok(searched_page(app, sender, query).await?.page)
+}
+
+/// The same, with the number of contents that a search has read only by line.
+///
+/// # Errors
+/// As [`page`].
+pub async fn searched_page(
+    app: &Application,
+    sender: &Sender,
+    query: &ConfigurationsQuery,
+) -> Result<ConfigurationsPage, RequestError> {
     let (filter, paging) = (Filter::new(query, sender)?, &query.paging);
     if let Some(sort) = query.sort {
         if query.removed || filter.content.is_some() {
             return Err(ApiError::invalid("sort", "it does not go with `content` or `removed`").into());
         }
-        return sorted(app, filter, sort, paging).await;
+        return Ok(ConfigurationsPage::new(
+            sorted(app, filter, sort, paging).await?,
+            0,
+        ));
     }
-    let (items, next) = match query.removed {
+    let (items, next, n_by_line) = match query.removed {
         true => removed(app, filter, paging).await?,
         false => present(app, filter, paging).await?,
     };
-    Ok(Page {
+    let page = Page {
         total: (paging.cursor.is_none() && next.is_none()).then_some(items.len()),
         items,
         next,
         missing: Vec::new(),
-    })
+    };
+    Ok(ConfigurationsPage::new(page, n_by_line))
 }
 
 /// At most `limit` configurations that have `text` in their name or content, or as their application or tag, and whether
@@ -198,7 +216,8 @@ async fn sorted(
     Ok(app.scans().page(scan).await)
 }
 
-type Listed = (Vec<ConfigurationSummary>, Option<Cursor>);
+/// The items, the cursor after them, and the number of contents that were read only by line.
+type Listed = (Vec<ConfigurationSummary>, Option<Cursor>, usize);
 
 async fn present(app: &Application, filter: Filter, paging: &Paging) -> Result<Listed, RequestError> {
     let (after, limit) = (key_in(paging)?, paging.limit.get());
@@ -216,7 +235,7 @@ async fn present(app: &Application, filter: Filter, paging: &Paging) -> Result<L
         let items = picked
             .iter()
             .filter_map(|(key, releases)| filter.summary(key, releases));
-        return Ok((items.collect(), last.as_ref().map(cursor_after)));
+        return Ok((items.collect(), last.as_ref().map(cursor_after), 0));
     }
     let time_left = deadline
         .saturating_duration_since(Instant::now())
@@ -224,16 +243,16 @@ async fn present(app: &Application, filter: Filter, paging: &Paging) -> Result<L
     let place = app.scans().pages().take().await;
     let search = move |rows: &dyn ReadRows| {
         let (_place, deadline, mut items) = (place, Instant::now() + time_left, Vec::new());
-        let mut rest = picked.iter();
+        let (mut rest, mut n_by_line) = (picked.iter(), 0);
         while let Some((key, releases)) = rest.next() {
             if let Some(item) = filter.summary(key, releases) {
-                items.extend(filter.search(rows, item)?);
+                items.extend(filter.search(rows, item, &mut n_by_line)?);
             }
             if rest.len() > 0 && (items.len() == limit || Instant::now() >= deadline) {
-                return Ok((items, Some(cursor_after(key))));
+                return Ok((items, Some(cursor_after(key)), n_by_line));
             }
         }
-        Ok((items, last.as_ref().map(cursor_after)))
+        Ok((items, last.as_ref().map(cursor_after), n_by_line))
     };
     Ok(app.configurations().store.read(search).await?)
 }
@@ -277,11 +296,13 @@ async fn removed(app: &Application, filter: Filter, paging: &Paging) -> Result<L
     let search = move |rows: &dyn ReadRows| {
         let (_place, deadline) = (place, Instant::now() + PAGE_TIME);
         let (mut items, mut next, mut seen, mut read) = (Vec::new(), None, BTreeSet::new(), Ok(()));
+        let mut n_by_line = 0;
         part::recorded_before(rows, before, |number, change| {
             let entry = change.entry;
             if (&entry.which, entry.what) == (&Which::Formal, What::Removed) && seen.insert(entry.key.clone())
             {
-                read = still_removed(rows, &table, &filter, number, &entry).map(|item| items.extend(item));
+                read = still_removed(rows, &table, &filter, (number, &entry), &mut n_by_line)
+                    .map(|item| items.extend(item));
             }
             if read.is_ok() && items.len() < limit && Instant::now() < deadline {
                 return ControlFlow::Continue(());
@@ -289,7 +310,7 @@ async fn removed(app: &Application, filter: Filter, paging: &Paging) -> Result<L
             next = Some(Cursor::of(&number));
             ControlFlow::Break(())
         })?;
-        read.map(|()| (items, next))
+        read.map(|()| (items, next, n_by_line))
     };
     Ok(app.configurations().store.read(search).await?)
 }
@@ -299,8 +320,8 @@ fn still_removed(
     rows: &dyn ReadRows,
     table: &Table,
     filter: &Filter,
-    number: u64,
-    removal: &Entry,
+    (number, removal): (u64, &Entry),
+    n_by_line: &mut usize,
 ) -> Result<Option<ConfigurationSummary>, RowsError> {
     let key = ConfigurationKey::new(&removal.key.namespace, &removal.key.group, &removal.key.data_id);
     let is_wanted = filter.sender.scope.shows(&key) && filter.picks(&key, &removal.release, false);
@@ -320,5 +341,5 @@ fn still_removed(
         removed: true,
         ..filter.summary_of(&key, &removal.release)
     };
-    filter.search(rows, item)
+    filter.search(rows, item, n_by_line)
 }

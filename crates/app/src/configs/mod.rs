@@ -46,6 +46,7 @@ mod key_history;
 pub mod list;
 pub(crate) mod listener_census;
 pub mod listeners;
+mod merge;
 pub mod metadata;
 mod poll_succession;
 mod promote;

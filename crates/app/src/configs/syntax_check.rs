@@ -3,6 +3,7 @@
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_domain::configs::draft::{Draft, is_encrypted};
 use rollcall_domain::configs::syntax::{self, Mode, SyntaxError};
+use rollcall_domain::configs::warning::first_warning;
 use tracing::warn;
 
 use super::{Configurations, Refusal};
@@ -59,7 +60,7 @@ impl Configurations {
         let check = move || {
             let findings = SyntaxFindings {
                 mistake: syntax::check(kind, &draft.text).err(),
-                warning: syntax::warning(kind, &draft.text),
+                warning: first_warning(kind, &draft.text),
             };
             (findings, draft)
         };

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use rollcall_api_types::configurations::ConfigurationAttributes;
 use rollcall_api_types::rollouts::{
     Rollout, RolloutCause, RolloutContent, RolloutProgress, RolloutStatus, RolloutsQuery,
 };
@@ -17,7 +18,7 @@ use rollcall_rollout::{Watch, finding};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::configs::api_values::{key_of, name_of};
+use crate::configs::api_values::{attributes_of, key_of, name_of};
 use crate::configs::request_error::RequestError;
 use crate::request::member_questions::{Question, ask_one};
 use crate::request::names::known_key;
@@ -92,15 +93,31 @@ pub async fn content(app: &Application, name: &Name) -> Result<RolloutContent, R
     let text = app
         .configurations()
         .read_rows(move |rows| part::text(rows, &key, id));
-    let dropped = || {
-        ApiError::not_found(format!(
-            "the history has dropped the content of the rollout of {name}"
-        ))
-    };
     Ok(RolloutContent {
         id: U64(id),
-        content: String::from_utf8_lossy(&text.await?.ok_or_else(dropped)?).into_owned(),
+        content: String::from_utf8_lossy(&text.await?.ok_or_else(|| dropped(name))?).into_owned(),
     })
+}
+
+/// The attributes that the last rollout of a configuration publishes.
+///
+/// # Errors
+/// As [`content`].
+pub async fn attributes(app: &Application, name: &Name) -> Result<ConfigurationAttributes, RequestError> {
+    let key = key_of(name)?;
+    let _ = app.store().catch_up().await;
+    let (id, key) = (find(app, &key)?.row.id, store_key(&key));
+    let release = app
+        .configurations()
+        .read_rows(move |rows| part::release(rows, &key, id));
+    let release = release.await?.ok_or_else(|| dropped(name))?;
+    Ok(attributes_of(&name.name, &release.attributes))
+}
+
+fn dropped(name: &Name) -> ApiError {
+    ApiError::not_found(format!(
+        "the history has dropped the content of the rollout of {name}"
+    ))
 }
 
 pub(super) fn find(app: &Application, key: &ConfigurationKey) -> Result<Arc<StoredRollout>, ApiError> {

@@ -40,6 +40,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<EventSearch>(),
     question_row::<RefusalsHere>(),
     question_row::<crate::why::fetched::FetchesHere>(),
+    question_row::<crate::why::neighbours::FetchersHere>(),
     // Configurations.
     question_row::<crate::configs::listeners::ListenersQuestion>(),
     question_row::<crate::rules::census::ServedFor>(),

@@ -34,23 +34,43 @@ impl Question for FetchesHere {
     async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
         let application = app.clone();
         let finding = app.scans().page(move |_, _| {
-            let ips: BTreeSet<_> = self.0.iter().map(|(ip, _)| host::canonical(ip)).collect();
-            let found = application
-                .configurations()
-                .fetches
-                .find(|fetch| fetch.ips().any(|ip| ips.contains(&*host::canonical(ip))));
-            let of = |(ip, failed): &(String, Time)| {
-                let before = failed.0.saturating_sub(WINDOW)..=failed.0;
-                let own = found.iter().filter(|fetch| {
-                    before.contains(&fetch.time.0)
-                        && fetch.ips().any(|own| host::is_same(ip, own))
-                        && scope.shows(&fetch.key)
-                });
-                own.take(MAX_EACH).map(shown).collect()
-            };
-            self.0.iter().take(MAX_INSTANCES).map(of).collect()
+            let found = self.find(&application, &scope, MAX_EACH);
+            found.iter().map(|own| own.iter().map(shown).collect()).collect()
         });
         finding.await
+    }
+}
+
+impl FetchesHere {
+    /// The question about those of these instances that have failed, and they in its order.
+    pub(super) fn about<'a>(
+        items: impl Iterator<Item = &'a mut InstanceExplanation>,
+    ) -> (Self, Vec<&'a mut InstanceExplanation>) {
+        let failed = items.filter_map(|item| {
+            let time = failed_at(item)?;
+            Some(((host::ip_of(&item.ip)?.to_string(), time), item))
+        });
+        let (wanted, failed) = failed.take(MAX_INSTANCES).unzip();
+        (FetchesHere(wanted), failed)
+    }
+
+    /// For each address, its last fetches at this node. Call it in a scan.
+    pub(super) fn find(&self, app: &Application, scope: &Scope, most: usize) -> Vec<Vec<Fetch>> {
+        let ips: BTreeSet<_> = self.0.iter().map(|(ip, _)| host::canonical(ip)).collect();
+        let found = app
+            .configurations()
+            .fetches
+            .find(|fetch| fetch.ips().any(|ip| ips.contains(&*host::canonical(ip))));
+        let of = |(ip, failed): &(String, Time)| {
+            let before = failed.0.saturating_sub(WINDOW)..=failed.0;
+            let own = found.iter().filter(|fetch| {
+                before.contains(&fetch.time.0)
+                    && fetch.ips().any(|own| host::is_same(ip, own))
+                    && scope.shows(&fetch.key)
+            });
+            own.take(most).cloned().collect()
+        };
+        self.0.iter().take(MAX_INSTANCES).map(of).collect()
     }
 }
 
@@ -82,18 +102,11 @@ fn failed_at(item: &InstanceExplanation) -> Option<Time> {
 
 /// Adds the fetches to the instances that have failed.
 pub(super) async fn add(app: &Application, sender: &Sender, items: &mut [InstanceExplanation]) {
-    let (wanted, mut failed): (Vec<_>, Vec<_>) = items
-        .iter_mut()
-        .filter_map(|item| {
-            let time = failed_at(item)?;
-            Some(((host::ip_of(&item.ip)?.to_string(), time), item))
-        })
-        .take(MAX_INSTANCES)
-        .unzip();
-    if wanted.is_empty() || app.configurations().table().is_empty() {
+    let (question, mut failed) = FetchesHere::about(items.iter_mut());
+    if failed.is_empty() || app.configurations().table().is_empty() {
         return;
     }
-    for (_, answer) in ask_all(app, sender, FetchesHere(wanted)).await.answers {
+    for (_, answer) in ask_all(app, sender, question).await.answers {
         for (item, fetched) in failed.iter_mut().zip(answer) {
             item.fetched.extend(fetched);
             item.fetched.cold_sort_by_key(|fetch| Reverse(fetch.time));

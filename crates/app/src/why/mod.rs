@@ -2,6 +2,7 @@
 
 pub(crate) mod fetched;
 mod instance;
+pub(crate) mod neighbours;
 pub(crate) mod refusals;
 mod service;
 
@@ -20,6 +21,7 @@ use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 
 use self::instance::{EVENTS_EACH, Evidence, Histories};
+pub use self::neighbours::with_listeners;
 use crate::application::Application;
 use crate::cluster::nodes;
 use crate::events::convert;

@@ -2,18 +2,19 @@
 
 use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
-    CompareConfigurations, CompareQuery, Comparison, ComparisonResult, Difference,
+    CompareQuery, CompareWithLabels, ComparisonResult, Difference, KeyObstacle, LabelledComparison,
 };
+use rollcall_domain::configs::differences::KeysError;
 use rollcall_platform::printable::{Printable, Revealed};
 
 use super::arguments::Diff;
-use super::lookup;
+use super::{keys, lookup};
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::short_name;
 use crate::output::colour::Tone;
-use crate::output::{Output, counted};
+use crate::output::{Output, counted, note};
 
 /// `config diff --against`: one configuration, or all, in the namespace of the command and in `other`.
 pub(super) async fn compare(
@@ -40,7 +41,7 @@ pub(super) async fn compare(
     };
     let found = call
         .connection
-        .list::<CompareConfigurations, _>(&query, usize::MAX)
+        .list::<CompareWithLabels, _>(&query, usize::MAX)
         .await?
         .items;
     if found.is_empty() && query.name.is_some() {
@@ -71,7 +72,8 @@ pub(super) async fn compare(
     Ok(Outcome { output, code })
 }
 
-fn comparison_lines(comparison: &Comparison) -> Vec<(Tone, String)> {
+fn comparison_lines(item: &LabelledComparison) -> Vec<(Tone, String)> {
+    let comparison = &item.comparison;
     let (left, right) = (&comparison.left.name, &comparison.right.name);
     let place = |side: &Name| match short_name(left) == short_name(right) {
         true => side.namespace.clone(),
@@ -84,14 +86,28 @@ fn comparison_lines(comparison: &Comparison) -> Vec<(Tone, String)> {
         ComparisonResult::Different => "differs".into(),
     };
     let mut lines = vec![(Tone::Heading, format!("{}: {verdict}", short_name(left)))];
-    for Difference {
-        path,
-        left,
-        left_line,
-        right,
-        right_line,
-    } in &comparison.differences
+    if item.obstacle == Some(KeyObstacle::Structure) {
+        note(format_args!(
+            "{} is compared by line, because of one content: {}",
+            short_name(left),
+            KeysError::Structure
+        ));
+    }
+    for (
+        Difference {
+            path,
+            left,
+            left_line,
+            right,
+            right_line,
+        },
+        index,
+    ) in comparison.differences.iter().zip(0..)
     {
+        let path = path.as_ref().map(|path| match item.labels.get(index) {
+            Some(it) => keys::labelled(path, it.label.as_deref(), it.cause),
+            None => path.clone(),
+        });
         for (tone, sign, value, line) in [
             (Tone::Bad, '-', left, left_line),
             (Tone::Good, '+', right, right_line),

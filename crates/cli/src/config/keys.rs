@@ -1,8 +1,12 @@
 //! `rollcall config history --key`, and the changed keys above a diff.
 
 use rollcall_api_types::Name;
-use rollcall_api_types::configurations::{KeyHistoryQuery, KeyObstacle, KeyVersion, ListKeyVersions};
-use rollcall_domain::configs::differences::{KeyChanges, Keys, KeysError, Typed};
+use rollcall_api_types::configurations::{
+    KeyChangeCause, KeyHistoryQuery, KeyObstacle, KeyVersion, ListKeyVersions,
+};
+use rollcall_domain::configs::differences::{
+    ChangeCause, KeyChange, KeyChanges, Keys, KeysError, Typed, cut_around_difference,
+};
 
 use super::lookup;
 use crate::error::CommandError;
@@ -14,6 +18,8 @@ use crate::output::{Output, counted, note};
 
 /// Largest number of keys above a diff.
 const SUMMARISED: usize = 20;
+/// Characters that a table shows of a value.
+const WIDTH: usize = 120;
 const NOT_SET: &str = "(not set)";
 const UNKNOWN: &str = "(unknown)";
 
@@ -87,10 +93,11 @@ fn rows(
     };
     let absent = changes.obstacle_before.map_or(NOT_SET, |_| UNKNOWN);
     let mut rows = Vec::from_iter(changes.keys.iter().map(|key| {
+        let [before, after] = cut_around_difference([key.before.as_deref(), key.after.as_deref()], WIDTH);
         row(
-            &key.path,
-            key.before.as_deref().unwrap_or(absent),
-            key.after.as_deref().unwrap_or(NOT_SET),
+            &labelled(&key.path, key.label.as_deref(), key.cause),
+            before.as_deref().unwrap_or(absent),
+            after.as_deref().unwrap_or(NOT_SET),
         )
     }));
     match changes.key_count.saturating_sub(rows.len()) {
@@ -100,6 +107,31 @@ fn rows(
         n_more => rows.push(row(&format!("and {n_more} more"), "", "")),
     }
     rows
+}
+
+/// A path, and in brackets what a person would call it and why it changes.
+pub(super) fn labelled(path: &str, label: Option<&str>, cause: Option<KeyChangeCause>) -> String {
+    let cause = cause.map(|cause| match cause {
+        KeyChangeCause::DocumentOrder => "by the order of documents",
+        _ => "YAML converts one side",
+    });
+    match Vec::from_iter(label.into_iter().chain(cause)).join(", ") {
+        remarks if remarks.is_empty() => path.to_owned(),
+        remarks => format!("{path} ({remarks})"),
+    }
+}
+
+/// A change with both values.
+pub(super) fn line(key: &KeyChange) -> String {
+    let cause = key.cause.map(|cause| match cause {
+        ChangeCause::DocumentOrder => KeyChangeCause::DocumentOrder,
+        _ => KeyChangeCause::Conversion,
+    });
+    let [before, after] = [&key.before, &key.after].map(|value| value.as_deref().unwrap_or(NOT_SET));
+    format!(
+        "{}: {before} -> {after}",
+        labelled(&key.path, key.label.as_deref(), cause)
+    )
 }
 
 /// How the keys change from one content to another.
@@ -118,10 +150,11 @@ pub(super) fn summary(before: Typed<'_>, after: Typed<'_>) -> Vec<String> {
             )];
         }
     };
-    let keys = found.listed.iter().take(SUMMARISED).map(|key| {
-        let [before, after] = [&key.before, &key.after].map(|value| value.as_deref().unwrap_or(NOT_SET));
-        format!("  {}: {before} -> {after}", key.path)
-    });
+    let keys = found
+        .listed
+        .iter()
+        .take(SUMMARISED)
+        .map(|key| format!("  {}", line(key)));
     let more = (found.count > SUMMARISED).then(|| format!("  and {} more", found.count - SUMMARISED));
     [format!("changes: {}", counted(found.count, "key"))]
         .into_iter()

@@ -3,8 +3,9 @@
 use std::io::{IsTerminal, stdout};
 
 use rollcall_api_types::configurations::{
-    ConfigurationListener, ConfigurationSummary, ConfigurationsQuery, GrayRelease,
+    ConfigurationListener, ConfigurationSummary, ConfigurationsPage, ConfigurationsQuery, GrayRelease,
     ListConfigurationListeners, ListConfigurations, ListenerState, ListenersQuery, Revision,
+    SearchConfigurations,
 };
 use rollcall_api_types::{Limit, Name, Page, Paging};
 use serde::Serialize;
@@ -14,10 +15,10 @@ use super::lookup;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::{short_name, within};
-use crate::output::Output;
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
+use crate::output::{Output, counted, note};
 use crate::typed_name::TypedName;
 
 /// A configuration, or a gray release.
@@ -143,9 +144,24 @@ pub(super) async fn search(call: &Invocation, arguments: Search) -> Result<Outco
         content: Some(arguments.text),
         ..ConfigurationsQuery::default()
     };
-    let page = call
-        .list_in::<ListConfigurations, _>(query.namespace.as_deref(), &query, arguments.limit)
-        .await?;
+    let (limit, mut n_by_line) = (arguments.limit.unwrap_or(usize::MAX), 0);
+    let count = |found: ConfigurationsPage| {
+        n_by_line += found.read_by_line;
+        found.page
+    };
+    let page = (call
+        .connection
+        .list_with::<SearchConfigurations, _, _>(&query, limit, count))
+    .await?;
+    if page.items.is_empty() {
+        call.check_namespace(query.namespace.as_deref()).await?;
+    }
+    if n_by_line > 0 {
+        note(format_args!(
+            "{} could be read only by line, and may have this key; the cause is a type without keys, a syntax error, or the size",
+            counted(n_by_line, "content")
+        ));
+    }
     Ok(call.listed(
         &page,
         &format!("found the text nowhere{}", within(query.namespace.as_deref())),

@@ -20,6 +20,7 @@ mod apply_arguments;
 pub(crate) mod arguments;
 mod clone;
 mod compare;
+mod edit;
 mod export_folder;
 mod folder_names;
 mod folder_namespaces;
@@ -101,9 +102,7 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         }
         ConfigAction::Put(it) => publish::put(call, server, it).await?.into(),
         ConfigAction::Apply(it) => apply::run(call, it).await?,
-        ConfigAction::Edit { of, how } => publish::edit(call, server, &of.name(call).await?, how)
-            .await?
-            .into(),
+        ConfigAction::Edit { of, how } => edit::edit(call, server, &of.name(call).await?, how).await?.into(),
         ConfigAction::Rollback { of, version, why } => {
             publish::roll_back(call, &of.name(call).await?, version, why.note).await?
         }

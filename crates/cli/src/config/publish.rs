@@ -1,8 +1,7 @@
-//! `rollcall config put`, `edit`, `rollback` and `remove`.
+//! `rollcall config put`, `rollback` and `remove`.
 
 use std::fs;
 use std::io::{self, Read};
-use std::path::Path;
 
 use rollcall_api_types::configurations::{
     PublishBody, PublishConfiguration, RemoveConfiguration, RemoveQuery, RestoreBody, RestoreConfiguration,
@@ -11,8 +10,8 @@ use rollcall_api_types::{Name, U64};
 use rollcall_domain::configs::draft::{ENCRYPTED_PREFIX, kind_of};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax;
+use rollcall_domain::configs::warning::first_warning;
 use rollcall_domain::import::{broken_rule, saved_content_of};
-use rollcall_os::child_process::{DEFAULT_EDITOR, run_on_file};
 use rollcall_platform::files::saved_file::STANDARD_INPUT;
 use rollcall_platform::printable::Printable;
 
@@ -27,16 +26,16 @@ use crate::naming::selection::{arguments_for, short_name};
 use crate::output::{Output, note};
 
 /// No text has this MD5. So a publication with this condition can only create a configuration.
-const NO_MD5: &str = "none";
+pub(super) const NO_MD5: &str = "none";
 
 /// What an author wants to publish.
-struct Draft<'a> {
+pub(super) struct Draft<'a> {
     /// `None` keeps the present text.
-    text: Option<String>,
-    attributes: Attributes,
-    md5: Option<&'a str>,
-    how: Publishing,
-    is_dry_run: bool,
+    pub text: Option<String>,
+    pub attributes: Attributes,
+    pub md5: Option<&'a str>,
+    pub how: Publishing,
+    pub is_dry_run: bool,
 }
 
 /// `config put`.
@@ -53,7 +52,7 @@ pub(super) async fn put(call: &Invocation, server: &Server, arguments: Put) -> R
     publish(call, server, name, draft).await
 }
 
-async fn publish(
+pub(super) async fn publish(
     call: &Invocation,
     server: &Server,
     name: &Name,
@@ -172,7 +171,7 @@ pub(super) fn check_syntax(
     refuses: bool,
 ) -> Result<String, CommandError> {
     let Err(wrong) = syntax::check(kind, text) else {
-        let warning = syntax::warning(kind, text).map(|warning| format!("warning: {warning}\n"));
+        let warning = first_warning(kind, text).map(|warning| format!("warning: {warning}\n"));
         return Ok(warning.unwrap_or_default());
     };
     let mistake = format!("the text is no {kind}: {wrong}");
@@ -186,81 +185,10 @@ pub(super) fn check_syntax(
 }
 
 /// Refuses to replace an encrypted text. Clients would decrypt the new text with the former key, and fail.
-fn refuse_encrypted(now: &Configuration) -> Result<(), CommandError> {
+pub(super) fn refuse_encrypted(now: &Configuration) -> Result<(), CommandError> {
     match now.encrypted_data_key.as_deref() {
         None | Some("") => Ok(()),
         Some(_) => Err(CommandError::Encrypted),
-    }
-}
-
-/// `config edit`.
-pub(super) async fn edit(
-    call: &Invocation,
-    server: &Server,
-    name: &Name,
-    how: Publishing,
-) -> Result<String, CommandError> {
-    lookup::check_namespace(call, &name.namespace).await?;
-    let now = server.find(&name.clone().into()).await?.unwrap_or_default();
-    refuse_encrypted(&now)?;
-    let text = now.content.unwrap_or_default();
-    // The name helps editors to choose their colours.
-    let end = Path::new(&name.name)
-        .extension()
-        .unwrap_or_default()
-        .to_string_lossy();
-    let draft = tempfile::Builder::new().suffix(&format!(".{end}")).tempfile();
-    // On Windows, an editor cannot save a file that is open here.
-    let draft = draft.map_err(CommandError::NoDraft)?.into_temp_path();
-    let path = draft.to_path_buf();
-    fs::write(&path, &text).map_err(CommandError::NoDraft)?;
-    let published = async {
-        let saved = open_editor(&path).and_then(|()| fs::read(&path));
-        let saved = saved.map_err(|error| CommandError::Editor(path.clone(), error))?;
-        let edited =
-            saved_content_of(saved).map_err(|error| CommandError::Read("the draft".into(), error))?;
-        if edited == text {
-            return Ok("nothing has changed\n".to_owned());
-        }
-        let new = Draft {
-            text: Some(edited),
-            attributes: Attributes::default(),
-            md5: now.md5.as_deref().or(Some(NO_MD5)),
-            how,
-            is_dry_run: false,
-        };
-        publish(call, server, name, new).await
-    };
-    let published: Result<String, CommandError> = published.await;
-    let has_edits = || fs::read(&path).map_or_else(|_| path.exists(), |saved| saved != text.as_bytes());
-    match published {
-        Ok(done) => Ok(done),
-        Err(reason) if !has_edits() => Err(reason),
-        Err(reason) => {
-            // Nobody wants to write the text again.
-            let kept = draft
-                .keep()
-                .map_or_else(|error| error.to_string(), |path| path.display().to_string());
-            Err(CommandError::DraftKept {
-                reason: Box::new(reason),
-                draft: kept,
-            })
-        }
-    }
-}
-
-/// Opens the editor that `VISUAL` or `EDITOR` names, with its arguments, and waits for its end.
-fn open_editor(path: &Path) -> io::Result<()> {
-    let editor = ["VISUAL", "EDITOR"]
-        .iter()
-        .find_map(|name| std::env::var(name).ok());
-    let editor = editor
-        .filter(|editor| !editor.trim().is_empty())
-        .unwrap_or_else(|| DEFAULT_EDITOR.into());
-    let status = run_on_file(&editor, path)?;
-    match status.success() {
-        true => Ok(()),
-        false => Err(io::Error::other(format!("{editor} ended with {status}"))),
     }
 }
 

@@ -7,7 +7,8 @@ use rollcall_api_types::configurations::{
     CheckBody, CheckConfiguration, CheckResult, ConfigurationQuery, ConfigurationType, GetConfiguration,
 };
 use rollcall_api_types::secrets::{ListSecrets, SecretVersion, SecretsQuery};
-use rollcall_domain::configs::draft::{TEXT, kind_of};
+use rollcall_domain::configs::draft::TEXT;
+use rollcall_domain::secrets::escaped_kind;
 use rollcall_domain::secrets::{near_miss, references};
 use rollcall_platform::printable::Printable;
 
@@ -49,7 +50,7 @@ async fn check(
         return Ok(None);
     }
     // A text has no syntax, so each finding is one of a reference. Only without an extension, escaping depends on the type.
-    let kind = match kind_of(&name.name) {
+    let kind = match escaped_kind(&name.name, None) {
         TEXT => kind.and_then(|kind| serde_json::from_value(kind.into()).ok()),
         _ => Some(ConfigurationType::Text),
     };

@@ -13,7 +13,7 @@ pub(crate) struct OneConfiguration {
     pub place: InGroup,
 }
 
-#[derive(Args)]
+#[derive(Args, Clone)]
 #[command(arg = override_rule())]
 pub(crate) struct Why {
     /// why, for the history
@@ -22,7 +22,7 @@ pub(crate) struct Why {
 }
 
 /// The flags of each command that publishes a text.
-#[derive(Args)]
+#[derive(Args, Clone)]
 pub(crate) struct Publishing {
     #[command(flatten)]
     pub why: Why,

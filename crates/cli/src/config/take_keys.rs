@@ -1,7 +1,7 @@
 //! `rollcall config take-over`: brings chosen keys of one configuration into another.
 
 use rollcall_api_types::configurations::{PreviewTakeOver, PublishBody, PublishConfiguration, TakeOverBody};
-use rollcall_domain::configs::differences::Typed;
+use rollcall_domain::configs::differences::{KeyChange, Typed};
 use rollcall_domain::configs::line_diff::{self, DiffTag};
 
 use super::arguments::TakeKeys;
@@ -45,7 +45,9 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
     let aligned = keys::changes(before, after).unwrap_or_default().listed;
     let differs = |key: &&String| {
         preview.keys.iter().any(|it| it.path.as_ref() == Some(*key))
-            || aligned.iter().any(|it| it.selector == **key)
+            || aligned.iter().any(|it| it.selector == **key || (it.path == **key && !key.contains('[')))
+            // Properties need no number for their document.
+            || (kind == "properties" && !key.starts_with('#') && meanings(&aligned, key).next().is_some())
     };
     if preview.keys.len() == preview.key_count
         && let Some(key) = body.keys.iter().find(|key| !differs(key))
@@ -54,8 +56,10 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
             format!("{key} is not among the keys that differ. `rollcall config diff --against` lists them");
         return Err(refusal(&why));
     }
-    let entangled = "these keys cannot change without others, as with an alias or an item of a list";
-    let content = with_bytes_of(&body.content, &preview.content.ok_or_else(|| refusal(entangled))?);
+    let content = preview
+        .content
+        .ok_or_else(|| refusal(&why_refused(&aligned, &body.keys)))?;
+    let content = with_bytes_of(&body.content, &content);
     if let Some(wrong) = wrong_reference(&call.connection, &name, None, &content).await? {
         return Err(refusal(&wrong));
     }
@@ -83,8 +87,36 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
     Ok(Output::Diff(diff).into())
 }
 
+/// Why a node has refused to take over these keys.
+fn why_refused(changes: &[KeyChange], keys: &[String]) -> String {
+    let is_ambiguous = |key: &&String| changes.iter().all(|it| it.selector != **key);
+    let mut meant = keys
+        .iter()
+        .filter(is_ambiguous)
+        .map(|key| (key, Vec::from_iter(meanings(changes, key))));
+    let Some((key, changes)) = meant.find(|(_, changes)| changes.len() > 1) else {
+        return "these keys cannot change without others, as with an alias or an item of a list".to_owned();
+    };
+    let named = changes
+        .iter()
+        .map(|it| keys::labelled(&format!("'{}'", it.selector), it.label.as_deref(), None));
+    format!(
+        "{key} differs in several documents; write one of {}",
+        Vec::from_iter(named).join(", ")
+    )
+}
+
+/// The changes of this key in any document.
+fn meanings<'a>(changes: &'a [KeyChange], key: &'a str) -> impl Iterator<Item = &'a KeyChange> {
+    fn inner(path: &str) -> &str {
+        let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
+        numbered.map_or(path, |(_, inner)| inner)
+    }
+    changes.iter().filter(move |it| inner(&it.path) == inner(key))
+}
+
 /// `text`, whose lines end with LF, with the byte order mark and the line ends of `original`. New lines end as its first.
-fn with_bytes_of(original: &str, text: &str) -> String {
+pub(super) fn with_bytes_of(original: &str, text: &str) -> String {
     let body = original.strip_prefix(BYTE_ORDER_MARK);
     let mut result = body.map_or("", |_| BYTE_ORDER_MARK).to_owned();
     let body = body.unwrap_or(original);

@@ -184,6 +184,19 @@ impl Connection {
     where
         E: Endpoint<Body = Nothing, Response = Json<Page<T>>>,
     {
+        self.list_with::<E, _, T>(query, limit, |page| page).await
+    }
+
+    /// The same for responses that have more than a page. `take` gets each, and gives its page back.
+    pub(crate) async fn list_with<E, R: Data, T>(
+        &self,
+        query: &E::Query,
+        limit: usize,
+        mut take: impl FnMut(R) -> Page<T>,
+    ) -> Result<Page<T>, Refusal>
+    where
+        E: Endpoint<Body = Nothing, Response = Json<R>>,
+    {
         let mut filters = to_pairs(query);
         filters.retain(|(name, _)| name != "limit");
         let mut all = Page::whole(Vec::new());
@@ -194,7 +207,7 @@ impl Connection {
             pairs.extend(all.next.take().map(|cursor| ("cursor".into(), cursor.0)));
             let response = self.send_native(|| endpoints::with_pairs(&self.nodes, &E::DECLARATION, &pairs));
             let page = endpoints::decode::<E::Response>(&self.nodes, response.await?).await?;
-            if all.append(page).is_none() || all.items.len() >= limit {
+            if all.append(take(page)).is_none() || all.items.len() >= limit {
                 return Ok(all);
             }
         }

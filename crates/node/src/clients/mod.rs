@@ -100,6 +100,11 @@ impl Clients {
         Some((info.client_ip.clone(), info.tag.clone(), connection.channel()))
     }
 
+    /// The application of a connection, or `-`.
+    pub fn application(&self, id: ConnectionId) -> Option<SmolStr> {
+        Some(self.connections.get(id)?.info.app.clone())
+    }
+
     /// IP address of the socket of a connection.
     pub fn remote_ip(&self, id: ConnectionId) -> Option<SmolStr> {
         Some(self.connections.get(id)?.info.remote_ip.clone())

@@ -7,6 +7,7 @@ use axum::body::Body;
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use percent_encoding::percent_decode_str;
 use rollcall_app::cluster::requests::ask_others;
+use rollcall_app::configs::fetches::FetchingListener;
 use rollcall_app::secrets::listening::Listener;
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::ConfigurationKey;
@@ -137,6 +138,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         (known.key.clone(), heard)
     });
     let client = listening_client(params, &reader);
+    let fetching = FetchingListener::new(None, client.app.clone());
     let listeners = &exec.node().configurations;
     listeners.poll(correlation_id, client, heard.collect(), exec.now());
     let has_changed = |known: &&Known<'_>| {
@@ -150,7 +152,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         if let Some(release) = configurations.table().release(key, &reader) {
             configurations
                 .fetches
-                .note(&reader.ip, None, key, &release, exec.now());
+                .note_of(fetching.clone(), (&reader.ip, None), key, &release, exec.now());
         }
     };
     now.iter().for_each(|known| note_fetch(&known.key));

@@ -3,13 +3,14 @@
 use axum::body::Body;
 use rollcall_api_types::configurations::{
     AppliedFolders, Baseline, ChangedKeys, CheckConfiguration, CheckResult, CloneConfigurations,
-    CompareConfigurations, Comparison, Configuration, ConfigurationFilters, ConfigurationSummary,
-    ConfigurationVersion, ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration,
-    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, KeyVersion,
-    ListBaselines, ListConfigurationListeners, ListConfigurationVersions, ListConfigurations,
-    ListKeyVersions, ListenersPage, NamedBaseline, PreviewChangedKeys, PreviewTakeOver, PromoteGrayRelease,
+    CompareWithLabels, Configuration, ConfigurationFilters, ConfigurationVersion, ConfigurationsPage,
+    ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration, GetConfigurationFilters,
+    GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, KeyVersion, LabelledComparison,
+    ListBaselines, ListConfigurationListeners, ListConfigurationVersions, ListKeyVersions, ListenersPage,
+    MergeResult, NamedBaseline, PreviewChangedKeys, PreviewMerge, PreviewTakeOver, PromoteGrayRelease,
     PublishConfiguration, PublishGrayRelease, Published, RemoveConfiguration, RestoreConfiguration,
-    SetBaselines, TakeOverResult, TransferReport, UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
+    SearchConfigurations, SetBaselines, TakeOverResult, TransferReport, UnpackConfigurations, UnpackedFile,
+    WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Page};
 use rollcall_app::configs::edit::Editor;
@@ -29,7 +30,7 @@ use crate::native::row::{Row, configuration, row};
 pub(super) fn rows() -> Vec<Row> {
     use Verb::{Read, Remove, Write};
     vec![
-        row::<ListConfigurations, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
+        row::<SearchConfigurations, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
         row::<GetConfigurationFilters, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), filters),
         row::<GetConfiguration, _>(Read, |q| configuration(&q.name), get),
         row::<PublishConfiguration, _>(Write, configuration, publish).with_texts(),
@@ -41,11 +42,12 @@ pub(super) fn rows() -> Vec<Row> {
         row::<ListConfigurationListeners, _>(Read, |q| configuration(&q.name), listeners),
         row::<CheckConfiguration, _>(Read, configuration, check).with_texts(),
         row::<PreviewTakeOver, _>(Read, configuration, preview_take_over).with_texts(),
+        row::<PreviewMerge, _>(Read, configuration, merge).with_texts(),
         row::<GetGrayRelease, _>(Read, |q| configuration(&q.name), get_gray),
         row::<PublishGrayRelease, _>(Write, |q| configuration(&q.name), publish_gray).with_texts(),
         row::<WithdrawGrayRelease, _>(Remove, |q| configuration(&q.release.name), withdraw),
         row::<PromoteGrayRelease, _>(Write, |q| configuration(&q.name), promote),
-        row::<CompareConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
+        row::<CompareWithLabels, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
         row::<ExportConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
         row::<ImportConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
         row::<UnpackConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), unpack),
@@ -70,8 +72,8 @@ fn editor<'a>(app: &'a HttpApp, sender: &'a Sender) -> Editor<'a> {
     }
 }
 
-async fn list(request: Request<ListConfigurations>) -> Result<Page<ConfigurationSummary>, Failure> {
-    Ok(list::page(request.app.application(), &request.sender, &request.query).await?)
+async fn list(request: Request<SearchConfigurations>) -> Result<ConfigurationsPage, Failure> {
+    Ok(list::searched_page(request.app.application(), &request.sender, &request.query).await?)
 }
 
 async fn filters(request: Request<GetConfigurationFilters>) -> Result<ConfigurationFilters, Failure> {
@@ -142,6 +144,10 @@ async fn preview_take_over(request: Request<PreviewTakeOver>) -> Result<TakeOver
     Ok(take_over::preview(request.app.application(), request.body).await?)
 }
 
+async fn merge(request: Request<PreviewMerge>) -> Result<MergeResult, Failure> {
+    Ok(Configurations::merge(request.app.application(), request.body).await?)
+}
+
 async fn get_gray(request: Request<GetGrayRelease>) -> Result<GrayReleaseWithContent, Failure> {
     Ok(request.app.configurations().gray_detail(&request.query).await?)
 }
@@ -165,8 +171,8 @@ async fn promote(request: Request<PromoteGrayRelease>) -> Result<Published, Fail
         .await?)
 }
 
-async fn compare(request: Request<CompareConfigurations>) -> Result<Page<Comparison>, Failure> {
-    Ok(compare::page(request.app.application(), &request.sender, &request.query).await?)
+async fn compare(request: Request<CompareWithLabels>) -> Result<Page<LabelledComparison>, Failure> {
+    Ok(compare::labelled_page(request.app.application(), &request.sender, &request.query).await?)
 }
 
 async fn export(request: Request<ExportConfigurations>) -> Result<Download, Failure> {

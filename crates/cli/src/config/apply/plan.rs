@@ -7,6 +7,7 @@ use rollcall_api_types::review::GetRequirements;
 use rollcall_api_types::{Name, U64};
 use rollcall_domain::configs::draft::kind_of;
 use rollcall_domain::configs::syntax;
+use rollcall_domain::configs::warning::first_warning;
 use rollcall_domain::import::folder::{Cause, Fault, Faults, check_syntax};
 
 use super::decision::{Claim, Conflict, Ending, Step, Wishes};
@@ -174,7 +175,7 @@ fn check(Item { name, target, .. }: &Item) -> Result<(), Fault> {
     check_syntax(path, &kind, content)?;
     // Spring goes by the extension, whatever the type is.
     let hidden_key = syntax::hidden_key(content).filter(|_| kind_of(&name.name) == "properties");
-    if let Some(warning) = hidden_key.or_else(|| syntax::warning(&kind, content)) {
+    if let Some(warning) = hidden_key.or_else(|| first_warning(&kind, content)) {
         note(format_args!("warning: {}: {warning}", path.display()));
     }
     Ok(())

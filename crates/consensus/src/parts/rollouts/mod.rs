@@ -152,24 +152,33 @@ pub fn last(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError
     Tables::read_only(rows, |tables| apply::find(tables, key))
 }
 
-/// The text of the rollout with this id: that of its gray release, or else of the removal of that release in the history.
+/// The text of the rollout with this id.
 ///
 /// # Errors
 /// As [`last`].
 pub fn text(rows: &dyn ReadRows, key: &Key, id: u64) -> Result<Option<Text>, RowsError> {
-    let releases = Tables::read_only(rows, |tables| configurations::releases(tables, key))?;
-    if let Some((_, gray)) = releases
-        .iter()
-        .find(|(which, gray)| *which == Which::Beta && gray.id == id)
-    {
-        return configurations::text(rows, gray.version);
+    release(rows, key, id)?.map_or(Ok(None), |release| configurations::text(rows, release.version))
+}
+
+/// The gray release of the rollout with this id: the present one, or else that of its removal in the history.
+///
+/// # Errors
+/// As [`last`].
+pub fn release(
+    rows: &dyn ReadRows,
+    key: &Key,
+    id: u64,
+) -> Result<Option<configurations::Release>, RowsError> {
+    let mut releases = Tables::read_only(rows, |tables| configurations::releases(tables, key))?.into_iter();
+    if let Some((_, gray)) = releases.find(|(which, gray)| *which == Which::Beta && gray.id == id) {
+        return Ok(Some(gray));
     }
     let numbers = configurations::entries(rows, key)?.into_iter();
     for number in numbers.take_while(|number| *number >= configurations::first_number(id)) {
         if let Some(entry) = configurations::entry(rows, number)?
             && (&entry.which, entry.what, entry.release.id) == (&Which::Beta, What::Removed, id)
         {
-            return configurations::text(rows, entry.release.version);
+            return Ok(Some(entry.release));
         }
     }
     Ok(None)

@@ -1,6 +1,7 @@
 //! `ConfigQueryRequest`: returns a configuration.
 
 use rollcall_app::application::Application;
+use rollcall_app::configs::fetches::FetchingListener;
 use rollcall_app::secrets::listening::Listener;
 use rollcall_app::secrets::serving::{Query, ServedContent};
 use rollcall_consensus::parts::configurations::Audience;
@@ -50,10 +51,15 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
         let app = context.app.clone();
         let md5 = || {
             let release = app.configurations().table().release(&key, &reader)?;
-            let remote_ip = context.exec.node().clients.remote_ip(context.connection.id);
-            app.configurations()
-                .fetches
-                .note(&reader.ip, remote_ip, &key, &release, context.exec.now());
+            let (clients, id) = (&context.exec.node().clients, context.connection.id);
+            let listener = FetchingListener::new(Some(id), clients.application(id));
+            app.configurations().fetches.note_of(
+                listener,
+                (&reader.ip, clients.remote_ip(id)),
+                &key,
+                &release,
+                context.exec.now(),
+            );
             Some(release.md5)
         };
         let listeners = &context.exec.node().configurations;

@@ -1,0 +1,205 @@
+//! `rollcall config edit`. At a terminal, it merges the draft with what somebody else has published meanwhile.
+
+use std::fs;
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+use rollcall_api_types::Name;
+use rollcall_domain::configs::differences::{Choice, KeysError, Merge, Typed};
+use rollcall_domain::configs::draft::{TEXT, kind_of};
+use rollcall_domain::configs::line_diff::{self, DiffTag};
+use rollcall_domain::import::saved_content_of;
+use rollcall_os::child_process::{DEFAULT_EDITOR, run_on_file};
+
+use super::arguments::{Attributes, Publishing};
+use super::publish::{Draft, NO_MD5, publish, refuse_encrypted};
+use super::server::{Configuration, Server};
+use super::take_keys::with_bytes_of;
+use super::{keys, lookup};
+use crate::error::CommandError;
+use crate::invocation::Invocation;
+use crate::naming::selection::short_name;
+use crate::output::{counted, note};
+
+/// The lines before, between and after the two sides of a conflict.
+const MARKERS: [&str; 3] = ["<<<<<<< yours\n", "=======\n", ">>>>>>> theirs\n"];
+
+/// Runs the command.
+pub(super) async fn edit(
+    call: &Invocation,
+    server: &Server,
+    name: &Name,
+    how: Publishing,
+) -> Result<String, CommandError> {
+    lookup::check_namespace(call, &name.namespace).await?;
+    let now = server.find(&name.clone().into()).await?.unwrap_or_default();
+    refuse_encrypted(&now)?;
+    let text = now.content.clone().unwrap_or_default();
+    // The name helps editors to choose their colours.
+    let end = Path::new(&name.name)
+        .extension()
+        .unwrap_or_default()
+        .to_string_lossy();
+    let draft = tempfile::Builder::new().suffix(&format!(".{end}")).tempfile();
+    // On Windows, an editor cannot save a file that is open here.
+    let draft = draft.map_err(CommandError::NoDraft)?.into_temp_path();
+    let path = draft.to_path_buf();
+    fs::write(&path, &text).map_err(CommandError::NoDraft)?;
+    let has_edits = || fs::read(&path).map_or_else(|_| path.exists(), |saved| saved != text.as_bytes());
+    match edit_and_publish(call, server, (name, now), how, &path).await {
+        Ok(done) => Ok(done),
+        Err(reason) if !has_edits() => Err(reason),
+        Err(reason) => {
+            // Nobody wants to write the text again.
+            let kept = draft
+                .keep()
+                .map_or_else(|error| error.to_string(), |path| path.display().to_string());
+            Err(CommandError::DraftKept {
+                reason: Box::new(reason),
+                draft: kept,
+            })
+        }
+    }
+}
+
+/// Each round after the first needs the author's consent.
+async fn edit_and_publish(
+    call: &Invocation,
+    server: &Server,
+    (name, mut base): (&Name, Configuration),
+    how: Publishing,
+    path: &Path,
+) -> Result<String, CommandError> {
+    let mut doubts: Option<Vec<String>> = None;
+    loop {
+        let saved = open_editor(path).and_then(|()| fs::read(path));
+        let saved = saved.map_err(|error| CommandError::Editor(path.to_owned(), error))?;
+        let edited =
+            saved_content_of(saved).map_err(|error| CommandError::Read("the draft".into(), error))?;
+        let text = base.content.as_deref().unwrap_or_default();
+        if edited == text {
+            return Ok("nothing has changed\n".to_owned());
+        }
+        if let Some(doubts) = &doubts {
+            confirm(name, kind_in(name, &base), [text, &edited], doubts)?;
+        }
+        let new = Draft {
+            text: Some(edited.clone()),
+            attributes: Attributes::default(),
+            md5: base.md5.as_deref().or(Some(NO_MD5)),
+            how: how.clone(),
+            is_dry_run: false,
+        };
+        let failure = match publish(call, server, name, new).await {
+            Err(failure) if io::stdin().is_terminal() && io::stderr().is_terminal() => failure,
+            outcome => return outcome,
+        };
+        let newer = server.find(&name.clone().into()).await.ok().flatten();
+        let Some(newer) = newer.filter(|it| it.md5 != base.md5 && refuse_encrypted(it).is_ok()) else {
+            return Err(failure);
+        };
+        let theirs = newer.content.as_deref().unwrap_or_default();
+        let (merged, found) = merged(kind_in(name, &newer), [text, &edited, theirs]);
+        fs::write(path, with_bytes_of(theirs, &merged)).map_err(CommandError::NoDraft)?;
+        note(format_args!(
+            "somebody has published {} meanwhile; the editor now has the changes of both",
+            short_name(name)
+        ));
+        (base, doubts) = (newer, Some(found));
+    }
+}
+
+fn kind_in<'a>(name: &Name, configuration: &'a Configuration) -> &'a str {
+    let named = configuration.r#type.as_deref().filter(|kind| *kind != TEXT);
+    named.unwrap_or_else(|| kind_of(&name.name))
+}
+
+/// The merged text with markers around its conflicts, and what its author should check.
+fn merged(kind: &str, texts: [&str; 3]) -> (String, Vec<String>) {
+    let [mine, theirs] = [Choice::Mine, Choice::Theirs].map(|choice| Merge::of(kind, texts, &[choice], None));
+    let mut doubts = Vec::from_iter(mine.obstacle.map(|obstacle| match obstacle {
+        KeysError::Syntax => "only lines were merged, because a content has a syntax error".to_owned(),
+        _ => "only lines were merged; check that each change is in its place".to_owned(),
+    }));
+    for merge in [&mine, &theirs] {
+        let found = match &merge.unexpected {
+            Ok(changes) => Vec::from_iter(changes.listed.iter().map(|key| {
+                format!(
+                    "the merge has changed a value that was meant otherwise: {}",
+                    keys::line(key)
+                )
+            })),
+            Err(error) => vec![format!(
+                "the merge has given a content that cannot be read: {error}"
+            )],
+        };
+        doubts.extend(Vec::from_iter(
+            found.into_iter().filter(|it| !doubts.contains(it)),
+        ));
+    }
+    if mine.n_conflicts == 0 {
+        return (mine.text, doubts);
+    }
+    note(format_args!(
+        "resolve {} between the markers",
+        counted(mine.n_conflicts, "conflict")
+    ));
+    let texts = [mine.text, theirs.text].map(|text| if text.ends_with('\n') { text } else { text + "\n" });
+    let [own, other] = texts
+        .each_ref()
+        .map(|text| Vec::from_iter(text.split_inclusive('\n')));
+    let mut marked = String::new();
+    for run in line_diff::align(&own, &other, None) {
+        let (own, other) = (own[run.old_range()].concat(), other[run.new_range()].concat());
+        match run.tag() {
+            DiffTag::Equal => marked.push_str(&own),
+            _ => marked.extend([MARKERS[0], &own, MARKERS[1], &other, MARKERS[2]]),
+        }
+    }
+    (marked, doubts)
+}
+
+/// Shows what a merged draft changes in the published content, and asks whether to publish it.
+fn confirm(name: &Name, kind: &str, texts: [&str; 2], doubts: &[String]) -> Result<(), CommandError> {
+    let refusal = |why: &str| CommandError::Failed(format!("{} is not published: {why}", short_name(name)));
+    let is_marker = |line: &str| {
+        [MARKERS[0], MARKERS[2]]
+            .iter()
+            .any(|it| it.trim_end() == line.trim_end())
+    };
+    if let Some(index) = texts[1].lines().position(is_marker) {
+        return Err(refusal(&format!(
+            "line {} still has the marker of a conflict",
+            index + 1
+        )));
+    }
+    let [before, after] = texts.map(|text| Typed { kind, text });
+    let diff = line_diff::unified(("published", texts[0]), ("merged", texts[1]));
+    diff.lines().for_each(note);
+    keys::summary(before, after).iter().chain(doubts).for_each(note);
+    eprint!("Publish the merged content? [y/N] ");
+    let answer = io::stdin()
+        .lines()
+        .next()
+        .and_then(Result::ok)
+        .unwrap_or_default();
+    match answer.trim().to_ascii_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(refusal("you have not agreed")),
+    }
+}
+
+/// Opens the editor that `VISUAL` or `EDITOR` names, with its arguments, and waits for its end.
+fn open_editor(path: &Path) -> io::Result<()> {
+    let editor = ["VISUAL", "EDITOR"]
+        .iter()
+        .find_map(|name| std::env::var(name).ok());
+    let editor = editor
+        .filter(|editor| !editor.trim().is_empty())
+        .unwrap_or_else(|| DEFAULT_EDITOR.into());
+    let status = run_on_file(&editor, path)?;
+    match status.success() {
+        true => Ok(()),
+        false => Err(io::Error::other(format!("{editor} ended with {status}"))),
+    }
+}
