@@ -22,6 +22,7 @@
 //! | [`cluster`], [`shared_cluster`] | a set of nodes; a cluster that several tests share |
 //! | [`node`], [`binary`] | one node as a child process; the path of its program |
 //! | [`earlier_release`] | the programs of earlier releases |
+//! | [`java_applications`] | the class paths of the applications in `ecosystem/` |
 //! | [`ports`], [`reaper`] | addresses of a cluster; clean-up after a test process has ended |
 //! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
 //! | [`faulty_disk`], [`wall_clock`] | a disk that can hang or be full; a wall clock that can be set |
@@ -67,6 +68,7 @@ pub mod http;
 pub mod http2_frames;
 pub mod identity_providers;
 pub mod isolation;
+pub mod java_applications;
 pub mod latency_probe;
 pub mod link_proxy;
 pub mod list_watch;

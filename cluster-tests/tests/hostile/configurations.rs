@@ -23,7 +23,7 @@ async fn publish(http: &Http, data_id: &str, text: &str) -> Result<Reply> {
 }
 
 /// A zip file with these files.
-fn zip(files: &[(&str, &[u8])]) -> Result<Vec<u8>> {
+pub(crate) fn zip(files: &[(&str, &[u8])]) -> Result<Vec<u8>> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     let options = SimpleFileOptions::default().compression_method(CompressionMethod::Deflated);
     for (name, contents) in files {

@@ -7,6 +7,7 @@ mod configurations;
 mod dns;
 mod filters;
 mod framing;
+mod keys;
 mod metadata;
 mod mixed;
 mod monitoring;

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::java_applications::prepare;
 use cluster_tests::{Cluster, Node, binary, eventually, reaper};
 use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process};
@@ -112,32 +113,6 @@ impl Site {
             record,
         })
     }
-}
-
-/// Returns the Java program and the class path of an application.
-fn prepare(kind: &str) -> Result<(String, String)> {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _guard = ONE_AT_A_TIME.lock();
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/ecosystem.sh");
-    let output = Command::new("bash")
-        .arg(script)
-        .stderr(Stdio::inherit())
-        .output()?;
-    ensure!(
-        output.status.success(),
-        "scripts/ecosystem.sh ended with {}",
-        output.status
-    );
-    let text = String::from_utf8(output.stdout)?;
-    let value = |name: &str| {
-        let found = text
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.strip_prefix('='));
-        found
-            .map(str::to_owned)
-            .with_context(|| format!("scripts/ecosystem.sh does not print {name}"))
-    };
-    Ok((value("java")?, value(kind)?))
 }
 
 /// Stores the lines for the test, and writes other lines and errors to the log.

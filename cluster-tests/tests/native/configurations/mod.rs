@@ -7,6 +7,8 @@ mod lists;
 mod rights;
 #[cfg(feature = "all")]
 mod scale;
+#[cfg(feature = "extended")]
+mod spring;
 mod transfer;
 mod without_key;
 mod writes;

@@ -123,3 +123,34 @@ async fn the_history_of_a_key_over_100_versions_of_30_kb() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn the_history_of_a_key_over_a_hundred_versions_of_30_kb() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    cluster.all_vote().await;
+    let (api, mut version) = (Api::of(cluster.node(0)), "0".to_owned());
+    for round in 0..100 {
+        // Each version puts a route in front, and changes the last one.
+        let route = |n| {
+            format!(
+                "- id: route-{n:03}\n  uri: lb://service-{n:03}\n  predicates:\n  - Path=/api/{n:03}/**\n  order: 1\n"
+            )
+        };
+        let routes = String::from_iter((0..310 + round).rev().map(route));
+        version = publish(
+            &api,
+            "name=a.yaml",
+            &format!("routes:\n{routes}  timeout: {round}\n"),
+            &version,
+        )
+        .await?;
+    }
+    let began = Instant::now();
+    let history = api
+        .all("configuration/key-history?name=a.yaml&key=routes[408].timeout")
+        .await?;
+    println!("the history of a key took {:?}", began.elapsed());
+    ensure!(history.len() == 100 && history.iter().all(|version| version["keyCount"] == 1));
+    cluster_tests::speed::ensure_within("the history", began.elapsed(), Duration::from_secs(1))
+}
