@@ -135,6 +135,24 @@ test('a person starts, pauses, resumes, aborts and promotes rollouts @long', asy
   await configurations.expectContent(CHANGED);
 });
 
+test('the revision of a rollout keeps its description and tags @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+  connect,
+}) => {
+  const baseVersion = await new Configurations(cluster, namespace).publish(YAML);
+  await listenAt(connect);
+  const body = { content: CHANGED, baseVersion, description: 'New port', tags: ['shop', 'eu'] };
+  await cluster.api('POST', 'rollout', { query: { namespace, name: ORDERS }, body });
+  await user.open({ path: `${ORDERS_PATH}&tab=rollout` });
+  await confirm(user, 'Abort');
+  await button(page, 'Revise').click();
+  await expect(page.getByLabel('Description')).toHaveValue('New port');
+  await expect(page.getByLabel('Tags')).toHaveValue('shop, eu');
+});
+
 test('a proposal that is overtaken during its approval is merged into a new one @long', async ({
   user,
   page,

@@ -1,6 +1,7 @@
 // One box for each key or line that can be taken over.
 
 import { Value } from '@/features/configuration/keys/ChangedKeys';
+import { KeyLabel } from '@/features/configuration/keys/KeyLabel';
 import { keyMessages } from '@/features/configuration/keys/messages';
 import { useMessages } from '@/i18n/messages';
 import { choicesOf, Segmented } from '@/ui/fields';
@@ -39,9 +40,16 @@ export function ChangeChoices(props: ReturnType<typeof useChoices>) {
           rowKey={({ id }) => id}
           selection={{ keys: chosen, onChange: props.setChosen }}
           columns={[
-            { header: t.key, cell: ({ label }) => <SafeText mono={unit === 'key'}>{label}</SafeText> },
-            { header: t.now, cell: ({ before }) => <Value value={before} /> },
-            { header: t.afterwards, cell: ({ after }) => <Value value={after} /> },
+            {
+              header: t.key,
+              cell: ({ label, place }) => (
+                <>
+                  <SafeText mono={unit === 'key'}>{label}</SafeText> <KeyLabel {...place} />
+                </>
+              ),
+            },
+            { header: t.now, cell: ({ before, after }) => <Value value={before} other={after} /> },
+            { header: t.afterwards, cell: ({ before, after }) => <Value value={after} other={before} /> },
           ]}
         />
       )}

@@ -7,6 +7,8 @@ import type { Schema } from '@/api/client';
 import { MAX_ROWS, type PagedList } from '@/api/paged-list';
 import { type Name, NO_VERSION } from '@/features/configuration/data';
 import { Value } from '@/features/configuration/keys/ChangedKeys';
+import { KeyLabel } from '@/features/configuration/keys/KeyLabel';
+import { keyMessages } from '@/features/configuration/keys/messages';
 import { useMessages } from '@/i18n/messages';
 import { useNamespaceName } from '@/session/namespace';
 import { useNeeds } from '@/session/session';
@@ -32,7 +34,7 @@ interface Row {
   key: string;
   comparison: Comparison;
   /** Absent in the row of the configuration itself. */
-  difference?: Schema['Difference'];
+  difference?: Schema['Difference'] & Schema['DifferenceLabel'];
 }
 
 interface Props {
@@ -45,7 +47,11 @@ function rowsOf(comparison: Comparison): Row[] {
   const key = nameKey(comparison.left);
   return [
     { key, comparison },
-    ...comparison.differences.map((difference, index) => ({ key: `${key} ${index}`, comparison, difference })),
+    ...comparison.differences.map((difference, index) => ({
+      key: `${key} ${index}`,
+      comparison,
+      difference: { ...difference, ...comparison.labels?.[index] },
+    })),
   ];
 }
 
@@ -72,7 +78,7 @@ export function DifferenceTable({ list, empty, onTakeOver }: Props) {
     width,
     cell: ({ comparison, difference }: Row) =>
       difference ? (
-        <Value value={difference[side]} />
+        <Value value={difference[side]} other={difference[side === 'left' ? 'right' : 'left']} />
       ) : (
         <SideCell comparison={comparison} side={side} onTakeOver={onTakeOver} />
       ),
@@ -100,7 +106,7 @@ export function DifferenceTable({ list, empty, onTakeOver }: Props) {
 }
 
 function KeyCell({ comparison, difference }: Omit<Row, 'key'>) {
-  const t = useMessages(messages);
+  const [t, keys] = [useMessages(messages), useMessages(keyMessages)];
   if (difference) {
     const line = difference.leftLine ?? difference.rightLine ?? 0;
     return (
@@ -111,16 +117,18 @@ function KeyCell({ comparison, difference }: Omit<Row, 'key'>) {
           <SafeText mono limit={300}>
             {difference.path}
           </SafeText>
-        )}
+        )}{' '}
+        <KeyLabel label={difference.label} cause={difference.cause} />
       </div>
     );
   }
-  const { left, result, by, differenceCount, differences } = comparison;
+  const { left, result, by, differenceCount, differences, obstacle } = comparison;
   const remarks = [
     left.group,
     result === 'equivalent' && t.equivalent,
     result === 'different' && (by === 'nothing' ? t.unreadable : t.count(differenceCount)),
     differenceCount > differences.length && t.firstShown(differences.length),
+    obstacle && obstacle !== 'format' && keys.onlyLines(keys.obstacles[obstacle]),
   ];
   return (
     <div className="compared-name">

@@ -1,7 +1,7 @@
 // What can be taken over, key by key or line by line, and the content that comes of the user's choice.
 
 import { useMemo, useState } from 'react';
-import { call } from '@/api/client';
+import { call, type Schema } from '@/api/client';
 import { usePreview } from '@/api/preview';
 import type { Format, Name } from '@/features/configuration/data';
 import { useChangedKeys } from '@/features/configuration/keys/use-changed-keys';
@@ -13,6 +13,7 @@ import { messages } from './messages';
 export interface Choice {
   id: string;
   label: string;
+  place?: Schema['DifferenceLabel'];
   before: string | null | undefined;
   after: string | null | undefined;
 }
@@ -43,11 +44,11 @@ export function useChoices(name: Name, type: Format | undefined, source: string,
   const { changes, obstacle, pending } = useChangedKeys(name, { content: target, format }, { content: source, format });
   const hasNoKeys = !pending && !changes?.keyCount;
   const unit = hasNoKeys ? 'line' : wantedUnit;
-  // A selector names an item by its position, which another version may give to another item.
+  // A selector names an item or a document by its position, which another version may give to another one.
   const [chosenIn, setChosenIn] = useState(target);
   if (chosenIn !== target) {
     setChosenIn(target);
-    if (unit === 'key') setChosen(new Set([...chosen].filter((selector) => !selector.includes('['))));
+    if (unit === 'key') setChosen(new Set([...chosen].filter((selector) => !/^#|\[/.test(selector))));
   }
   if (unit !== wantedUnit) {
     setUnit(unit);
@@ -67,8 +68,13 @@ export function useChoices(name: Name, type: Format | undefined, source: string,
   const choices: Choice[] =
     unit === 'line'
       ? lines.map(({ id, fromA, before, after }) => ({ id, label: t.line(fromA + 1), before, after }))
-      : (changes?.keys.map(({ selector, path, before, after }) => ({ id: selector, label: path, before, after })) ??
-        []);
+      : (changes?.keys.map(({ selector, path, before, after, ...place }) => ({
+          id: selector,
+          label: path,
+          place,
+          before,
+          after,
+        })) ?? []);
   return {
     unit,
     setUnit(next: Unit) {

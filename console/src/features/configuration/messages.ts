@@ -89,7 +89,16 @@ export const messages = defineMessages({
     reviewAgain: 'Review again',
     merge: 'Merge',
     merged: (version: string) => `Your draft is merged with version ${version}. The differences are your changes.`,
-    unmergedFormat: 'it is no YAML, JSON or properties',
+    unmerged: {
+      format: 'it is no YAML, JSON or properties',
+      structure: 'a content has more than 20,000 values, or a form that a merge by keys cannot keep',
+      failed: 'the node has not merged its keys',
+    },
+    conflictsByLine: (reason: string) =>
+      `Only lines are merged, because ${reason}. A line can end up under another key, so check the result.`,
+    mergedOtherwise: (count: number) =>
+      `After the merge, ${plural(count, 'key')} had another value than an author gave. Left is what was meant, right what the merge gave:`,
+    mergedUnreadable: 'The edits of both authors together gave a content that applications cannot read. Check it.',
     mergedByLine: (version: string, reason: string) =>
       `Your draft is merged with version ${version} by line, because ${reason}. Check that each change is in its place.`,
     theirChanges: 'Show their changes',
@@ -276,7 +285,15 @@ export const messages = defineMessages({
     reviewAgain: '重新预览',
     merge: '合并',
     merged: (version) => `草稿已与版本 ${version} 合并。所示差异即你的改动。`,
-    unmergedFormat: '内容不是 YAML、JSON 或 Properties',
+    unmerged: {
+      format: '内容不是 YAML、JSON 或 Properties',
+      structure: '内容超过 20,000 个值，或其写法无法按键合并',
+      failed: '节点未能按键合并',
+    },
+    conflictsByLine: (reason) => `${reason}，因此只按行合并。某些行可能落到别的键下，请核对结果。`,
+    mergedOtherwise: (count) =>
+      `合并后有 ${formatNumber(count)} 个键的值与作者所写不同。左侧为作者所写，右侧为合并结果：`,
+    mergedUnreadable: '双方的改动合并后，应用无法读取该内容。请检查。',
     mergedByLine: (version, reason) => `${reason}，草稿已按行与版本 ${version} 合并。请核对每处改动的位置。`,
     theirChanges: '查看对方的改动',
     conflicts: (count) => `解决 ${formatNumber(count)} 处冲突`,

@@ -46,7 +46,7 @@ export function useWorkbench(name: Name, gray: string | undefined) {
   const needs = useNeedsWrite(name.namespace, configuration?.may);
   const newFormat = keyIn(params.create, FORMATS);
   const attributes = attributesOf(configuration, newFormat ?? formatOf(name.name) ?? 'text');
-  const merge = useMerge(name.namespace, attributes.type, editing, release, closeDialog);
+  const merge = useMerge(name, attributes.type, editing, release, closeDialog);
   const [editorMemory] = useState<EditorMemory>({});
   const requirements = useRequirements(name).data;
   const rollouts = useRollouts(name.namespace);

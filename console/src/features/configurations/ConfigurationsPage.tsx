@@ -42,6 +42,7 @@ export function ConfigurationsPage() {
   const list = usePagedList(call('GET', 'configurations', { query }), {
     live: (event) => event.kind === 'configuration',
   });
+  const readByLine = list.pages.reduce((sum, page) => sum + (page.readByLine ?? 0), 0);
   const [keys, setKeys] = useState(NOTHING);
   const [dialog, setDialog] = useState<{ name: DialogName; rows: Row[] }>();
   const needs = useNeedsProposal(namespace);
@@ -76,6 +77,7 @@ export function ConfigurationsPage() {
         <span className="grow" />
         {selected.length > 0 && <SelectionActions rows={selected} opener={opener} />}
       </Toolbar>
+      {readByLine > 0 && <Banner tone="info">{t.readByLine(readByLine)}</Banner>}
       <ListTable
         label={t.title}
         list={list}

@@ -6,6 +6,8 @@ const configurations = (count: number) => plural(count, 'configuration');
 export const messages = defineMessages({
   en: {
     title: 'Configurations',
+    readByLine: (count: number) =>
+      `${plural(count, 'content')} could be read only by line, and may have this key. The cause is a format without keys, a syntax error, or the size.`,
     dataId: 'Data ID',
     format: 'Format',
     allFormats: 'All formats',
@@ -98,6 +100,8 @@ export const messages = defineMessages({
   },
   zh: {
     title: '配置列表',
+    readByLine: (count) =>
+      `有 ${formatNumber(count)} 个内容只能按行搜索，其中可能有这个键。原因是格式没有键、有语法错误或内容过大。`,
     dataId: 'Data ID',
     format: '配置格式',
     allFormats: '所有格式',

@@ -32,6 +32,8 @@ export const whyMessages = defineMessages({
     version: (version: string) => `version ${version}`,
     failedAfter: (count: number, isCut: boolean, time: string, change: string) =>
       `${isCut ? 'At least ' : ''}${plural(count, 'instance')} failed within ${time} of fetching ${change}.`,
+    fetchedByOthers: (application: string | null | undefined, change: string) =>
+      `Only another application at the same address${application ? ` (${application})` : ''} has fetched ${change}.`,
     versionOf: (version: string, name: string) => `version ${version} of ${name}`,
     grayOf: (name: string) => `a gray release or rollout of ${name}`,
     showChange: 'Show the change',
@@ -78,6 +80,8 @@ export const whyMessages = defineMessages({
     version: (version) => `版本 ${version}`,
     failedAfter: (count, isCut, time, change) =>
       `${isCut ? '至少 ' : ''}${formatNumber(count)} 个实例在获取 ${change}后 ${time}内发生故障。`,
+    fetchedByOthers: (application, change) =>
+      `只有同一地址上的其他应用${application ? `（${application}）` : ''}获取了 ${change.trim()}。`,
     versionOf: (version, name) => `${name} 的版本 ${version} `,
     grayOf: (name) => `${name} 的灰度或分批发布内容`,
     showChange: '查看变更',

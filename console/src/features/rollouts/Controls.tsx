@@ -4,6 +4,7 @@ import { ArrowUpToLine, FileDiff, Pause, Pencil, Play, Undo2, X } from 'lucide-r
 import { useState } from 'react';
 import { call } from '@/api/client';
 import { NO_RELEASE, NO_VERSION, useVersion } from '@/features/configuration/data';
+import { attributesOf } from '@/features/configuration/draft/attributes';
 import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
 import { Reach } from '@/features/configuration/review/Reach';
@@ -21,7 +22,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Loaded } from '@/ui/states';
 import { rolloutMessages } from './messages';
 import { typedPlan } from './plan';
-import { isActive, isGray, type Rollout, useRolloutContent } from './rollout';
+import { isActive, isGray, type Rollout, useRolloutAttributes, useRolloutContent } from './rollout';
 
 const ICONS = { pause: Pause, resume: Play, abort: Undo2, promote: ArrowUpToLine, dismiss: X };
 
@@ -113,14 +114,24 @@ function Revise({ bench, rollout }: { bench: Workbench; rollout: Rollout }) {
   const current = bench.configuration ?? NO_RELEASE;
   const content = useRolloutContent(rollout).data?.content;
   const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
+  const { data: own, isLoading } = useRolloutAttributes(rollout);
   const revise = () => {
+    // Only those that the rollout has changed, so that what others have changed since stays.
+    const before = attributesOf(former.data ?? bench.configuration, bench.format);
+    const all = Object.entries(own ? attributesOf(own, bench.format) : {}) as [keyof typeof before, string][];
+    const attributes = Object.fromEntries(all.filter(([field, value]) => value !== before[field]));
     // Without its base, a merge asks about all lines that differ.
     const base = baseVersion === current.version ? current : (former.data ?? { version: baseVersion, content: '' });
-    bench.editing.begin(base, { audience: 'steps', plan: typedPlan(rollout.plan), note: rollout.note ?? '' });
+    bench.editing.begin(base, {
+      attributes,
+      audience: 'steps',
+      plan: typedPlan(rollout.plan),
+      note: rollout.note ?? '',
+    });
     bench.editing.rebase(base, content ?? '');
     setParams({ tab: undefined }, 'push');
   };
-  const isReady = content !== undefined && !former.isLoading && !hasChanges(bench.editing.draft);
+  const isReady = content !== undefined && !former.isLoading && !isLoading && !hasChanges(bench.editing.draft);
   return (
     <Button icon={Pencil} disabled={!isReady} onPress={revise}>
       {t.revise}

@@ -52,6 +52,15 @@ export function useRolloutContent(rollout: Rollout) {
   });
 }
 
+export function useRolloutAttributes(rollout: Rollout) {
+  const query = nameOf(rollout);
+  return useQuery({
+    queryKey: ['rollout/attributes', query, rollout.id],
+    queryFn: ({ signal }) => send(call('GET', 'rollout/attributes', { query }), signal),
+    staleTime: 'static',
+  });
+}
+
 export function toneOf({ state, finding }: Rollout): Tone {
   const hasAlarm = state === 'promoted' && finding && finding.cause !== 'operator';
   return hasAlarm ? 'bad' : BADGES[state].tone;

@@ -35,7 +35,7 @@ export function ServiceWarnings({ service, instances }: { service: Schema['Name'
   return (
     <>
       <Suspense>
-        {suspectsOf(items, usable === 0, dataUpdatedAt)
+        {suspectsOf(items, usable === 0, dataUpdatedAt, data?.fetchedByOthers)
           .slice(0, MOST_SUSPECTS)
           .map((suspect) => (
             <SuspectedChange key={suspect.change.version} {...suspect} isCut={isCut} />

@@ -19,7 +19,7 @@ import { toast } from '@/ui/toast';
 import type { Suspect } from './suspects';
 
 /** With `isCut`, further instances may have failed. */
-export function SuspectedChange({ change, instances, seconds, isCut }: Suspect & { isCut: boolean }) {
+export function SuspectedChange({ change, instances, seconds, others, isCut }: Suspect & { isCut: boolean }) {
   const [t, words] = [useMessages(whyMessages), useMessages(messages)];
   const name = nameOf(change);
   const [isUndoing, setUndoing] = useState(false);
@@ -43,7 +43,7 @@ export function SuspectedChange({ change, instances, seconds, isCut }: Suspect &
       <Link className="button small" to="/configuration" search={{ ...name, ...search }}>
         {t.showChange}
       </Link>
-      {former && !isReplaced && (
+      {former && !isReplaced && !others && (
         <Button small icon={Undo2} needs={needs} onPress={() => setUndoing(true)}>
           {words.undo}
         </Button>
@@ -51,6 +51,12 @@ export function SuspectedChange({ change, instances, seconds, isCut }: Suspect &
     </div>
   );
   const what = change.gray ? t.grayOf(name.name) : t.versionOf(change.version, name.name);
+  if (others)
+    return (
+      <Banner tone="info" action={actions}>
+        <SafeText>{t.fetchedByOthers(others.application, what)}</SafeText> <PlaceTag name={name} />
+      </Banner>
+    );
   return (
     <Banner tone={isReplaced ? 'info' : 'warning'} action={actions}>
       <strong>

@@ -11,6 +11,8 @@ const fetch = (version: string, seconds: number) => ({
   time: at(seconds),
 });
 const crashed = {
+  ip: '10.0.0.1',
+  port: 80,
   state: 'gone' as const,
   cause: 'connectionClosed' as const,
   since: at(15),
@@ -21,6 +23,17 @@ const DAY_MS = 86_400_000;
 test('a dead service names the last version that its instances had, however long ago', () => {
   expect(suspectsOf([crashed, { ...crashed, since: at(12) }], true, DAY_MS)).toEqual([
     { change: fetch('7', 10), instances: 2, seconds: 5 },
+  ]);
+});
+
+test('the change that an instance has fetched itself comes before later ones of its neighbours', () => {
+  const instance = { ...crashed, fetched: [{ ...fetch('8', 14), name: 'mail' }, fetch('7', 10)] };
+  const service = { namespace: 'n', group: 'g', name: 'cart' };
+  const ofMail = { service, ip: crashed.ip, port: 80, version: '8', application: 'mail' };
+  const found = suspectsOf([instance], true, DAY_MS, [ofMail]);
+  expect(found.map(({ change, others }) => [change.version, others])).toEqual([
+    ['7', undefined],
+    ['8', { application: 'mail' }],
   ]);
 });
 

@@ -1,49 +1,49 @@
 // Lets the author decide each conflict of a merge.
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
 import { Dialog } from '@/ui/Dialog';
 import { choicesOf, Segmented } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
+import { Banner } from '@/ui/states';
+import { KeyLabel } from '../keys/KeyLabel';
 import { messages } from '../messages';
-import type { Conflict, Resolution } from '../text/merge';
+import { useLineReason } from './line-reason';
+import type { Choice, MergeOutcome } from './merge-request';
 
 /** The others are decided together. */
 const MOST_SHOWN = 50;
 
 interface Props {
   namespace: string;
-  conflicts: Conflict[];
-  onResolved: (choose: (conflict: Conflict) => Resolution) => void;
+  outcome: MergeOutcome;
+  /** The last choice also counts for all further conflicts. */
+  onResolved: (choices: Choice[]) => void;
   onClose: () => void;
 }
 
-export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Props) {
+export function ConflictDialog({ namespace, outcome, onResolved, onClose }: Props) {
   const t = useMessages(messages);
-  const [choices, setChoices] = useState<ReadonlyMap<Conflict | 'further', Resolution>>(new Map());
-  const shown = conflicts.slice(0, MOST_SHOWN);
-  const further = conflicts.length - shown.length;
-  const isDecided = choices.size === shown.length + Math.sign(further);
-  const choice = (key: Conflict | 'further', title: string, path?: string) => (
+  const reason = useLineReason(outcome.obstacle);
+  const shown = outcome.conflicts.slice(0, MOST_SHOWN);
+  const further = outcome.conflictCount - shown.length;
+  const [choices, setChoices] = useState<(Choice | undefined)[]>(() =>
+    Array.from({ length: shown.length + Math.sign(further) }),
+  );
+  const made = choices.filter((choice) => choice !== undefined);
+  const isDecided = made.length === choices.length;
+  const choice = (index: number, offered: Choice[], title: string, place?: ReactNode) => (
     <div className="section-header">
       <h3>
         {title}
-        {path && (
-          <>
-            {' '}
-            ·{' '}
-            <SafeText mono limit={120}>
-              {path}
-            </SafeText>
-          </>
-        )}
+        {place}
       </h3>
-      <Segmented<Resolution | ''>
+      <Segmented<Choice | ''>
         inline
         label={title}
-        choices={choicesOf(t.resolutions)}
-        value={choices.get(key) ?? ''}
-        onChange={(value) => value && setChoices(new Map(choices).set(key, value))}
+        choices={choicesOf(t.resolutions).filter(({ value }) => offered.includes(value))}
+        value={choices[index] ?? ''}
+        onChange={(value) => value && setChoices(choices.map((own, at) => (at === index ? value : own)))}
       />
     </div>
   );
@@ -55,10 +55,10 @@ export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Pr
       </Button>
     </>
   );
-  const submit = () => isDecided && onResolved((conflict) => choices.get(conflict) ?? choices.get('further') ?? 'both');
+  const submit = () => isDecided && onResolved(made);
   return (
     <Dialog
-      title={t.conflicts(conflicts.length)}
+      title={t.conflicts(outcome.conflictCount)}
       namespace={namespace}
       size="wide"
       footer={footer}
@@ -66,17 +66,34 @@ export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Pr
       onClose={onClose}
     >
       <p className="muted">{t.conflictsText}</p>
+      {reason && <Banner tone="warning">{t.conflictsByLine(reason)}</Banner>}
       {shown.map((conflict, index) => (
         <div key={index} className="section">
-          {choice(conflict, t.atLine(conflict.line), conflict.key)}
+          {choice(
+            index,
+            conflict.choices,
+            t.atLine(conflict.line),
+            <>
+              {conflict.path && (
+                <>
+                  {' '}
+                  ·{' '}
+                  <SafeText mono limit={120}>
+                    {conflict.path}
+                  </SafeText>
+                </>
+              )}{' '}
+              <KeyLabel label={conflict.label} />
+            </>,
+          )}
           <dl className="conflict">
             {(['base', 'theirs', 'mine'] as const).map((side) => (
-              <div key={side} data-kept={side !== 'base' && [side, 'both'].includes(choices.get(conflict) ?? '')}>
+              <div key={side} data-kept={side !== 'base' && [side, 'both'].includes(choices[index] ?? '')}>
                 <dt>{t.sides[side]}</dt>
                 <dd>
-                  {conflict[side].length > 0 ? (
+                  {conflict[side] ? (
                     <SafeText mono multiline limit={5_000}>
-                      {conflict[side].join('\n')}
+                      {conflict[side]}
                     </SafeText>
                   ) : (
                     <span className="muted">{t.noLines}</span>
@@ -87,7 +104,7 @@ export function ConflictDialog({ namespace, conflicts, onResolved, onClose }: Pr
           </dl>
         </div>
       ))}
-      {further > 0 && choice('further', t.furtherConflicts(further))}
+      {further > 0 && choice(shown.length, ['theirs', 'mine'], t.furtherConflicts(further))}
     </Dialog>
   );
 }

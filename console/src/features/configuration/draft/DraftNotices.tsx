@@ -11,8 +11,9 @@ import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { type Format, type Name, NO_VERSION, type Release } from '../data';
 import { DiffView } from '../editor/DiffView';
-import { keyMessages } from '../keys/messages';
+import { KeyBox } from '../keys/ChangedKeys';
 import { messages } from '../messages';
+import { useLineReason } from './line-reason';
 import type { DraftState } from './use-draft';
 import type { Merge } from './use-merge';
 
@@ -22,12 +23,31 @@ export function useNewerText(): (newer: Release) => string {
     version === NO_VERSION ? t.removedMeanwhile : t.publishedMeanwhile(author ?? t.anonymous, version);
 }
 
-export function MergedNotice({ merge: { merged } }: { merge: Merge }) {
-  const [t, { obstacles }] = [useMessages(messages), useMessages(keyMessages)];
+export function MergedNotice({ merge }: { merge: Merge }) {
+  const t = useMessages(messages);
+  const { merged } = merge;
+  const reason = useLineReason(merged?.obstacle);
   if (!merged) return null;
-  const { version, obstacle } = merged;
-  const reason = obstacle && (obstacle === 'format' ? t.unmergedFormat : obstacles[obstacle]);
-  return <Banner tone="info">{reason ? t.mergedByLine(version, reason) : t.merged(version)}</Banner>;
+  return (
+    <>
+      <Banner tone="info">{reason ? t.mergedByLine(merged.version, reason) : t.merged(merged.version)}</Banner>
+      <UnexpectedKeys merge={merge} />
+    </>
+  );
+}
+
+/** What the edits of both authors do together, and neither has meant. */
+function UnexpectedKeys({ merge: { merged } }: { merge: Merge }) {
+  const t = useMessages(messages);
+  const unexpected = merged?.unexpected;
+  if (unexpected?.obstacleAfter) return <Banner tone="warning">{t.mergedUnreadable}</Banner>;
+  if (!unexpected?.keyCount) return null;
+  return (
+    <Banner tone="warning">
+      {t.mergedOtherwise(unexpected.keyCount)}
+      <KeyBox changes={unexpected} />
+    </Banner>
+  );
 }
 
 interface Props {
@@ -38,7 +58,8 @@ interface Props {
   onDiscard: () => void;
 }
 
-export function DraftNotices({ name, format, editing, merge: { newer, start }, onDiscard }: Props) {
+export function DraftNotices({ name, format, editing, merge, onDiscard }: Props) {
+  const { newer, start } = merge;
   const t = useMessages(messages);
   const errorText = useErrorText();
   const common = useMessages(commonMessages);
@@ -67,6 +88,7 @@ export function DraftNotices({ name, format, editing, merge: { newer, start }, o
           <SafeText>{newerText(newer)}</SafeText>
         </Banner>
       )}
+      <UnexpectedKeys merge={merge} />
       {showsTheirs && newer && draft && (
         <Dialog
           title={<SafeText>{newerText(newer)}</SafeText>}

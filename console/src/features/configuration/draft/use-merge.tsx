@@ -1,46 +1,64 @@
 // Brings a draft up to what another author has published.
-import { type ReactNode, useState } from 'react';
-import { type Format, NO_VERSION, type Release } from '../data';
-import { type Conflict, conflictsOf, type MergeResult, merge, type Resolution, resolve } from '../text/merge';
+import { type ReactNode, useRef, useState } from 'react';
+import { type Format, type Name, NO_VERSION, type Release } from '../data';
+import { withBytesOf } from '../text/bytes';
 import { ConflictDialog } from './ConflictDialog';
+import { type Choice, type Edits, type MergeOutcome, mergeEdits } from './merge-request';
 import type { DraftState } from './use-draft';
 
 export interface Merge {
   /** What was published after the draft began. */
   newer: Release | undefined;
-  /** The version with which the draft was merged. */
-  merged: { version: string; obstacle: MergeResult['obstacle'] } | undefined;
+  /** The version with which the draft was merged, and what its author should check. */
+  merged: ({ version: string } & Pick<MergeOutcome, 'obstacle' | 'unexpected'>) | undefined;
   start(): void;
   /** Asks about conflicts, while there are any. */
   dialog: ReactNode;
 }
 
+interface Question {
+  edits: Edits;
+  theirs: Release;
+  outcome: MergeOutcome;
+  attempt: number;
+}
+
 export function useMerge(
-  namespace: string,
+  name: Name,
   format: Format,
   editing: DraftState,
   current: Release | undefined,
   onCancel: () => void,
 ): Merge {
-  const [open, setOpen] = useState<MergeResult & { theirs: Release }>();
+  const [open, setOpen] = useState<Question>();
   const [merged, setMerged] = useState<Merge['merged']>();
+  // Only the response to the last attempt counts, and none after the dialog is closed.
+  const attempts = useRef(0);
   const { draft } = editing;
   const newer = draft && draft.baseVersion !== current?.version ? current : undefined;
-  const finish = ({ parts, obstacle }: MergeResult, theirs: Release, choose: (conflict: Conflict) => Resolution) => {
-    editing.rebase(theirs, resolve(parts, theirs.content, choose));
-    setMerged({ version: theirs.version, obstacle });
+  const run = async (edits: Edits, theirs: Release, asked?: MergeOutcome, choices?: Choice[]): Promise<void> => {
+    const attempt = ++attempts.current;
+    const outcome = await mergeEdits(name, edits, asked, choices);
+    if (attempt !== attempts.current) return;
     setOpen(undefined);
+    const mine = editing.flush();
+    if (mine?.base !== edits.base) return;
+    // The author has typed meanwhile.
+    if (mine.content !== edits.mine) return run({ ...edits, mine: mine.content }, theirs);
+    if (outcome.content == null) return setOpen({ edits, theirs, outcome, attempt });
+    editing.rebase(theirs, withBytesOf(theirs.content, outcome.content));
+    setMerged({ version: theirs.version, obstacle: outcome.obstacle, unexpected: outcome.unexpected });
   };
   const start = () => {
     const mine = editing.flush();
     if (!mine || !current || mine.baseVersion === current.version) return;
     // A removal is no edit of lines: the draft stays whole.
     if (current.version === NO_VERSION) return editing.rebase(current, mine.content);
-    const result = merge(mine.base, mine.content, current.content, mine.attributes.type ?? format);
-    if (conflictsOf(result.parts).length > 0) setOpen({ ...result, theirs: current });
-    else finish(result, current, () => 'mine');
+    const type = mine.attributes.type ?? format;
+    void run({ base: mine.base, mine: mine.content, theirs: current.content, type }, current);
   };
   const cancel = () => {
+    attempts.current++;
     setOpen(undefined);
     onCancel();
   };
@@ -50,9 +68,10 @@ export function useMerge(
     start,
     dialog: open && (
       <ConflictDialog
-        namespace={namespace}
-        conflicts={conflictsOf(open.parts)}
-        onResolved={(choose) => finish(open, open.theirs, choose)}
+        key={open.attempt}
+        namespace={name.namespace}
+        outcome={open.outcome}
+        onResolved={(choices) => void run(open.edits, open.theirs, open.outcome, choices)}
         onClose={cancel}
       />
     ),

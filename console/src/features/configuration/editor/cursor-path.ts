@@ -2,7 +2,7 @@
 import { syntaxTree } from '@codemirror/language';
 import type { EditorState } from '@codemirror/state';
 import type { Format } from '../data';
-import { isContinued, isItem, keyOf, propertyKey, type SyntaxNode } from '../text/syntax-nodes';
+import { isContinued, isItem, keyOf, propertyKey, type SyntaxNode } from './syntax-nodes';
 
 /** Empty where there is no key. */
 export function pathAtCursor(state: EditorState, format: Format): string {

@@ -6,6 +6,8 @@ import { useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
 import { SafeText } from '@/ui/SafeText';
 import type { Name } from '../data';
+import { fromFirstDifference, VALUE_LIMIT } from './first-difference';
+import { KeyLabel } from './KeyLabel';
 import { keyMessages } from './messages';
 import { type Content, useChangedKeys } from './use-changed-keys';
 import './keys.css';
@@ -35,10 +37,7 @@ export function ChangedKeys({
   return (
     <details className="changed-keys" open={!foldsKeys}>
       <summary>{t.count(changes.keyCount)}</summary>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
-      <div tabIndex={0}>
-        <KeyTable changes={changes} label={linksKeys ? (path) => <KeyLink name={name} path={path} /> : undefined} />
-      </div>
+      <KeyBox changes={changes} link={linksKeys ? (path) => <KeyLink name={name} path={path} /> : undefined} />
     </details>
   );
 }
@@ -54,43 +53,46 @@ export function KeyLink({ name, path, gray }: { name: Name; path: string; gray?:
   );
 }
 
-function KeyTable({ changes, label }: { changes: Schema['ChangedKeys']; label?: (path: string) => ReactNode }) {
+export function KeyBox({ changes, link }: { changes: Schema['ChangedKeys']; link?: (path: string) => ReactNode }) {
   const t = useMessages(keyMessages);
   const shown = changes.keys.slice(0, MOST_SHOWN);
   return (
-    <>
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <div className="key-box" tabIndex={0}>
       <table className="key-table" aria-label={t.changedKeys}>
         <tbody>
-          {shown.map(({ path, before, after }, index) => (
+          {shown.map(({ path, before, after, label, cause }, index) => (
             <tr key={index}>
               <th scope="row">
-                {label?.(path) ?? (
+                {link?.(path) ?? (
                   <SafeText mono limit={200}>
                     {path}
                   </SafeText>
                 )}
+                <KeyLabel label={label} cause={cause} />
               </th>
               <td title={t.before}>
-                <Value value={before} />
+                <Value value={before} other={after} />
               </td>
               <td className="muted">→</td>
               <td title={t.after}>
-                <Value value={after} />
+                <Value value={after} other={before} />
               </td>
             </tr>
           ))}
         </tbody>
       </table>
       {changes.keyCount > shown.length && <p className="muted">{t.more(changes.keyCount - shown.length)}</p>}
-    </>
+    </div>
   );
 }
 
-export function Value({ value }: { value: string | null | undefined }) {
+/** `other` is the value with which it is compared. */
+export function Value({ value, other }: Record<'value' | 'other', string | null | undefined>) {
   const t = useMessages(keyMessages);
   return value ? (
-    <SafeText mono multiline limit={400}>
-      {value}
+    <SafeText mono multiline limit={VALUE_LIMIT}>
+      {fromFirstDifference(value, other)}
     </SafeText>
   ) : (
     <span className="muted">{value === '' ? t.emptyValue : t.absent}</span>

@@ -13,6 +13,7 @@ import { eventsOf, type Name } from '../data';
 import { messages } from '../messages';
 import { useConfigurationParams } from '../url';
 import { Value } from './ChangedKeys';
+import { KeyLabel } from './KeyLabel';
 import { keyMessages } from './messages';
 
 interface Row {
@@ -48,6 +49,7 @@ export function KeyHistory({ name, path }: { name: Name; path: string }) {
       <SafeText mono limit={200}>
         {change?.path ?? path}
       </SafeText>
+      <KeyLabel label={change?.label} cause={change?.cause} />
       {change === of.keys.at(-1) && of.keyCount > of.keys.length && (
         <p className="muted">{t.more(of.keyCount - of.keys.length)}</p>
       )}
@@ -58,13 +60,13 @@ export function KeyHistory({ name, path }: { name: Name; path: string }) {
     (obstacleBefore ? (
       <span className="muted">{t.unknown(t.obstacles[obstacleBefore])}</span>
     ) : (
-      <Value value={change?.before} />
+      <Value value={change?.before} other={change?.after} />
     ));
   const after = ({ of: { obstacleAfter }, change }: Row) =>
     obstacleAfter ? (
       <span className="muted">{t.onlyLines(t.obstacles[obstacleAfter])}</span>
     ) : (
-      <Value value={change?.after} />
+      <Value value={change?.after} other={change?.before} />
     );
   return (
     <>

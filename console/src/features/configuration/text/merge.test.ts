@@ -4,7 +4,7 @@ import { conflictsOf, merge, type Resolution, resolve } from './merge';
 import { RandomText } from './random-text';
 
 function merged(base: string, mine: string, theirs: string, choice?: Resolution): string {
-  const { parts } = merge(base, mine, theirs, 'text');
+  const parts = merge(base, mine, theirs);
   expect(conflictsOf(parts).length > 0).toBe(choice !== undefined);
   return resolve(parts, theirs, () => choice ?? 'mine');
 }
@@ -19,7 +19,7 @@ test('the same change by both is made once', () => {
 
 test('different changes of one line are a conflict with its line in their content', () => {
   const [base, mine, theirs] = ['a\nb\nc', 'a\nmine\nc', 'top\na\ntheirs\nc'];
-  expect(conflictsOf(merge(base, mine, theirs, 'text').parts)).toEqual([
+  expect(conflictsOf(merge(base, mine, theirs))).toEqual([
     { line: 3, base: ['b'], mine: ['mine'], theirs: ['theirs'] },
   ]);
   expect(merged(base, mine, theirs, 'mine')).toBe('top\na\nmine\nc');

@@ -1,13 +1,10 @@
-// The three-way merge of two edits of one content. A line matches only under the same key, and keys check the result.
+// The three-way merge of the lines of two edits, for when no node merges their keys.
 
 import { plainText, withBytesOf } from './bytes';
-import { KeyReader, type Keys, type Obstacle, readablePath } from './key-reader';
 import { type Hunk, lineDiff } from './line-diff';
 
-/** Lines that both authors have changed in different ways, or whose keys would not get the changes of both. */
+/** Lines that both authors have changed in different ways. */
 export interface Conflict {
-  /** The path of its first key, if the content has keys. */
-  key?: string;
   /** Where it begins in their content, from 1. */
   line: number;
   base: string[];
@@ -20,91 +17,29 @@ export type MergePart = { lines: string[] } | { conflict: Conflict };
 
 export type Resolution = 'mine' | 'theirs' | 'both';
 
-export interface MergeResult {
-  parts: MergePart[];
-  /** Why only lines were merged. */
-  obstacle?: Obstacle;
-}
-
 type Side = 'mine' | 'theirs';
 type Versions<T> = Record<Side | 'base', T>;
 type Edit = Hunk & { side: Side };
 
-/** Lines that at least one author has changed, after some that nobody has. */
-interface Change {
-  unchanged: string[];
-  conflict: Conflict;
-  paths: string[];
-  /** Whose lines count. None if the author must say. */
-  winner: Side | undefined;
-}
-
 /** Changes of neighbouring lines are no conflict: in a configuration each line is usually a key of its own. */
-export function merge(base: string, mine: string, theirs: string, format: string): MergeResult {
-  const texts = { base: linesOf(base), mine: linesOf(mine), theirs: linesOf(theirs) };
-  const reader = new KeyReader(format);
-  const read = eachVersion((version) => reader.read(texts[version]));
-  const obstacle = Object.values(read).find((keys) => typeof keys === 'string');
-  const keys = obstacle ? undefined : (read as Versions<Keys>);
-  const { changes, rest } = changesOf(texts, keys);
-  const partsOf = (): MergePart[] => [
-    ...changes.flatMap(({ unchanged, conflict, winner }) => [
-      { lines: unchanged },
-      winner ? { lines: conflict[winner] } : { conflict },
-    ]),
-    { lines: rest },
-  ];
-  if (keys) {
-    const result = reader.read(chosenLines(partsOf(), () => 'theirs'));
-    for (const change of doubtful(changes, keys, result)) change.winner = undefined;
-  }
-  return { parts: partsOf(), obstacle };
-}
-
-function changesOf(texts: Versions<string[]>, keys: Versions<Keys> | undefined): { changes: Change[]; rest: string[] } {
-  const placed = eachVersion((version) =>
-    keys ? texts[version].map((line, index) => `${keys[version].paths[index]}\n${line}`) : texts[version],
-  );
-  const editsOf = (side: Side): Edit[] => lineDiff(placed.base, placed[side]).map((hunk) => ({ ...hunk, side }));
+export function merge(baseText: string, mineText: string, theirsText: string): MergePart[] {
+  const texts = { base: linesOf(baseText), mine: linesOf(mineText), theirs: linesOf(theirsText) };
+  const editsOf = (side: Side): Edit[] => lineDiff(texts.base, texts[side]).map((hunk) => ({ ...hunk, side }));
   const edits = [...editsOf('theirs'), ...editsOf('mine')].sort((a, b) => a.fromA - b.fromA || a.toA - b.toA);
   // How many lines each version has gained before the present position.
   const gained = { base: 0, mine: 0, theirs: 0 };
   let done = 0;
-  const changes = overlapping(edits).map(({ from, to, members }): Change => {
-    const unchanged = texts.base.slice(done, from);
+  const parts = overlapping(edits).flatMap(({ from, to, members }): MergePart[] => {
+    const unchanged = { lines: texts.base.slice(done, from) };
     done = to;
     const start = eachVersion((version) => from + gained[version]);
     for (const edit of members) gained[edit.side] = edit.toB - edit.toA;
-    const part = (of: (version: keyof Versions<unknown>) => string[]) =>
-      eachVersion((version) => of(version).slice(start[version], to + gained[version]));
-    const { base, mine, theirs } = part((version) => placed[version]);
-    const paths = Object.values(part((version) => keys?.[version].paths ?? [])).flat();
-    const key = paths.find(Boolean);
-    return {
-      unchanged,
-      conflict: { line: start.theirs + 1, key: key && readablePath(key), ...part((version) => texts[version]) },
-      paths,
-      winner: same(mine, base) ? 'theirs' : same(theirs, base) || same(theirs, mine) ? 'mine' : undefined,
-    };
+    const { base, mine, theirs } = eachVersion((version) => texts[version].slice(start[version], to + gained[version]));
+    if (same(mine, base)) return [unchanged, { lines: theirs }];
+    if (same(theirs, base) || same(theirs, mine)) return [unchanged, { lines: mine }];
+    return [unchanged, { conflict: { line: start.theirs + 1, base, mine, theirs } }];
   });
-  return { changes, rest: texts.base.slice(done) };
-}
-
-/** The changes because of which `result` lacks a change of a key, or has one that nobody has made. */
-function doubtful(changes: Change[], keys: Versions<Keys>, result: Keys | Obstacle): Change[] {
-  const own = changes.filter(({ winner }) => winner === 'mine');
-  if (typeof result === 'string') return own;
-  const all = new Set([...Object.values(keys), result].flatMap(({ values }) => [...values.keys()]));
-  const wrong = new Set(
-    [...all].filter((path) => {
-      const { base, mine, theirs } = eachVersion((version) => keys[version].values.get(path));
-      const isDisputed = mine !== base && theirs !== base && mine !== theirs;
-      return isDisputed || result.values.get(path) !== (mine === base ? theirs : mine);
-    }),
-  );
-  const involved = changes.filter(({ paths }) => paths.some((path) => wrong.has(path)));
-  const asks = involved.length > 0 || changes.some(({ winner }) => !winner);
-  return wrong.size > 0 && !asks ? own : involved;
+  return [...parts, { lines: texts.base.slice(done) }];
 }
 
 function eachVersion<T>(of: (version: keyof Versions<T>) => T): Versions<T> {
