@@ -142,6 +142,8 @@ pub(super) async fn present(
     call: &Invocation,
     name: &Name,
 ) -> Result<(U64, Option<Configuration>), CommandError> {
+    // Without a majority, the write that follows says more.
+    call.connection.catch_up(Some(&name.namespace)).await.ok();
     let query = ConfigurationQuery {
         name: name.clone(),
         version: None,

@@ -3,10 +3,11 @@
 use std::fs;
 use std::io::{self, Read};
 
+use rollcall_api_types::bridge::GetBridge;
 use rollcall_api_types::configurations::{
     PublishBody, PublishConfiguration, RemoveConfiguration, RemoveQuery, RestoreBody, RestoreConfiguration,
 };
-use rollcall_api_types::{Name, U64};
+use rollcall_api_types::{Name, NoQuery, U64};
 use rollcall_domain::configs::draft::{ENCRYPTED_PREFIX, kind_of};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax;
@@ -227,11 +228,15 @@ pub(super) async fn remove(
     name: Name,
     note: Option<String>,
 ) -> Result<Outcome, CommandError> {
-    let done = format!(
-        "removed {}. `rollcall config undo {}` brings it back",
-        short_name(&name),
-        arguments_for(&name)
-    );
+    let mut done = format!("removed {}", short_name(&name));
+    let state = call.connection.call::<GetBridge>(&NoQuery {}, &()).await;
+    if !state.is_ok_and(|state| state.bridge.is_some()) {
+        done = format!(
+            "{done}. `rollcall config undo {}` brings it back",
+            arguments_for(&name)
+        );
+    }
+    call.connection.catch_up(Some(&name.namespace)).await.ok();
     let present = lookup::read(call, &name, None).await?;
     warn_of_rollout(&call.connection, &name).await;
     let removal = RemoveQuery {
