@@ -3,6 +3,7 @@
 mod bridge;
 mod configurations;
 mod drain;
+mod entries;
 mod operators;
 mod providers;
 mod readers;
@@ -33,6 +34,7 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("gRPC providers", providers::ephemeral, providers::Protocol::Grpc),
     feature!("HTTP providers", providers::ephemeral, providers::Protocol::Http),
     feature!("persistent instances by host name", providers::persistent),
+    feature!("two protocols at one address", entries::two_protocols),
     feature!("subscribers", readers::subscribers),
     feature!("subscriber with a cluster filter", readers::filtered),
     feature!("subscriber of a long list", readers::long_list),
