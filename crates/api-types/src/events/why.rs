@@ -248,7 +248,7 @@ pub enum ExplainedState {
     Disabled,
     /// Its heartbeats have stopped, its health check fails, or its client has registered it so.
     Unhealthy,
-    /// Readers get it with weight 0, and send it nothing.
+    /// Readers get it with weight 0. Most send it nothing, but Dubbo ignores this weight.
     Weightless,
     /// Readers get it, but the member with its connection is lost. It goes soon unless its client registers again.
     Orphaned,
