@@ -29,7 +29,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Asks each node for each service in turn. Each list must have these addresses, all healthy.
+    /// Asks each node for each service in turn. Each list must have these addresses, all healthy, and each as often as it is named.
     pub fn start(nodes: Vec<Http>, live: Vec<(Service, Vec<String>)>) -> Self {
         let seen = Arc::new(Mutex::new(Seen::default()));
         let live = Arc::new(live);
@@ -62,10 +62,12 @@ async fn poll(node: Http, live: Arc<Vec<(Service, Vec<String>)>>, seen: Arc<Mute
             let at = start.elapsed();
             match answer {
                 Ok(list) => {
-                    let lacking: Vec<&String> = addresses
-                        .iter()
-                        .filter(|address| !list.at(address).is_ok_and(|instance| instance.healthy))
-                        .collect();
+                    let is_listed = |address: &String| {
+                        let entries = || list.hosts.iter().filter(|host| host.address() == *address);
+                        entries().count() == addresses.iter().filter(|it| *it == address).count()
+                            && entries().all(|entry| entry.healthy)
+                    };
+                    let lacking: Vec<&String> = addresses.iter().filter(|it| !is_listed(it)).collect();
                     let mut seen = seen.lock();
                     seen.answers += 1;
                     if !lacking.is_empty() {
