@@ -45,7 +45,7 @@ pub(super) fn unpack(data_dir: &Path, node: &Node) -> Result<()> {
         std::io::copy(&mut entry, &mut bytes)?;
         if name.starts_with("ephemeral-") {
             as_if_just_written(&mut bytes, name.ends_with(".changes"))?;
-        } else if name.starts_with("sites/") {
+        } else if name.starts_with("sites/") && !name.ends_with(".cluster") {
             as_if_just_polled(&mut bytes)?;
         }
         let path = node.dir().join("data").join(name);
