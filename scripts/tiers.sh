@@ -162,7 +162,7 @@ tier_ecosystem() {
   prepare_site_clients
   with_program
   ignored_tests --test long -- ecosystem:: sites::drains:: --skip migration::
-  ignored_tests --test native -- logins::keycloak::
+  ignored_tests --test native -- logins::keycloak:: configurations::spring::
   step python3 -B cluster-tests/clients/documented.py "$ROLLCALL_BIN" Spring Dubbo
   step python3 -B cluster-tests/clients/weights.py "$ROLLCALL_BIN" Spring Dubbo
   step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
