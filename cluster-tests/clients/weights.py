@@ -7,6 +7,7 @@ way of its stack, and prints them as `picked: ADDRESS...`. A client that cannot 
 """
 
 import contextlib
+import json
 import re
 import sys
 import tempfile
@@ -93,7 +94,9 @@ def check(program, nodes, caller):
         for number, (ip, weight) in enumerate(WEIGHTS.items(), start=1):
             if caller.section == "Dubbo":
                 providers.enter_context(caller.provider(number))
-                address = f"{HOST}:{20900 + number}"
+                # Dubbo registers no loopback address, but one of the machine.
+                hosts = json.loads(call("GET", "ns/instance/list", serviceName="stock"))["hosts"]
+                address = next(f"{host['ip']}:{host['port']}" for host in hosts if host["port"] == 20900 + number)
             else:
                 call("POST", "ns/instance", serviceName="stock", ip=ip, port=80, metadata=WITHOUT_HEARTBEATS)
                 address = ip
