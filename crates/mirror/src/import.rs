@@ -290,17 +290,17 @@ impl Import {
         if !self.refused.is_empty() {
             self.read_at = self.read_at.min(now + RETRY_BACKOFF);
         }
-        let hidden = "it has moved to Rollcall and left again. It is mirrored if it stays healthy at Nacos for its heartbeat timeout";
-        self.unequal
-            .extend(found.hidden.into_iter().map(|row| (row, hidden)));
-        self.unequal.extend(
-            found
-                .unlisted
-                .into_iter()
-                .map(|row| (row, "Nacos does not list it")),
-        );
+        self.note_missing(found.hidden, found.unlisted);
         self.note_obstacles(now);
         due
+    }
+
+    /// Adds the rows that only one side lists to the differences.
+    fn note_missing(&mut self, hidden: Vec<RowKey>, unlisted: Vec<RowKey>) {
+        let moved = "it has moved to Rollcall and left again. It is mirrored if it stays healthy at Nacos for its heartbeat timeout";
+        let hidden = hidden.into_iter().map(|row| (row, moved));
+        let unlisted = unlisted.into_iter().map(|row| (row, "Nacos does not list it"));
+        self.unequal.extend(hidden.chain(unlisted));
     }
 
     /// Sets apart the differences that do not pass by themselves.

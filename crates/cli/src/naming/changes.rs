@@ -124,11 +124,7 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
     match call.connection.call::<ChangeInstances>(&selector, &change).await {
         Ok(touched) => {
             warn(call, &change, &touched).await;
-            if change.weight.is_some() && has_dubbo(call, &selector).await {
-                note(
-                    "warning: Dubbo ignores this weight, also 0, so its consumers go on calling. `rollcall disable` stops them",
-                );
-            }
+            warn_of_dubbo(call, &change, &selector).await;
             let verb = if change.dry_run { "would touch" } else { &verb };
             Ok(call.show(&touched, |touched| summary(verb, touched)).into())
         }
@@ -149,6 +145,14 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
             )))
         }
         Err(refusal) => Err(refusal.into()),
+    }
+}
+
+async fn warn_of_dubbo(call: &Invocation, change: &InstanceChange, selector: &InstanceSelector) {
+    if change.weight.is_some() && has_dubbo(call, selector).await {
+        note(
+            "warning: Dubbo ignores this weight, also 0, so its consumers go on calling. `rollcall disable` stops them",
+        );
     }
 }
 

@@ -5,6 +5,7 @@
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
 //! | `tombstones`, `masks`, `further_entries`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
+//! | `targets` | the row that an address means |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
@@ -73,6 +74,7 @@ mod service;
 mod sizes;
 mod state;
 mod supersessions;
+mod targets;
 mod tombstone_expiry;
 mod tombstone_index;
 mod tombstones;
