@@ -232,3 +232,14 @@ fn a_history_knows_other_spellings() {
     let versions = ["cors: {'[/**]': {a: 1}}", "cors: {'[/**]': {a: 2}}"];
     assert_eq!(history("cors[/**].a", &versions), ["cors.[/**].a 1>2"]);
 }
+
+#[test]
+fn a_comparison_names_both_items_of_a_position() {
+    let left = keys("yaml", "routes:\n- {id: pay, uri: a}\n- {id: cart, uri: b}\n");
+    let right = keys("yaml", "routes:\n- {id: pay, uri: c}\n- {id: new, uri: b}\n");
+    let labels = by_key([&left, &right]).labels;
+    assert_eq!(
+        Vec::from_iter(labels.into_iter().flat_map(|(label, _)| label)),
+        ["route pay", "route cart against route new"]
+    );
+}

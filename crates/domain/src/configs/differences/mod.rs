@@ -161,10 +161,20 @@ fn by_key(texts: [&Keys; 2]) -> LabelledDifferences {
             .map(|it| it.as_ref().map(|(text, line)| (&**text, *line)));
         all.found.add(Some(&path_of(&step)), left, right);
         let KeyChange { label, cause, .. } = KeyChange::of(&step, texts);
-        all.labels.push((label, cause));
+        all.labels.push((both_labels(&step, texts).or(label), cause));
     }
     (all.found.is_by_key, all.found.count) = (true, count);
     all
+}
+
+/// Names the items of both sides, if one position has different ones.
+fn both_labels(step: &Step<'_>, texts: [&Keys; 2]) -> Option<String> {
+    let [left, right] = [0, 1].map(|side| {
+        let document = texts[side].documents().get(step.documents[side]?)?;
+        document.label(step.parts[side]?.path())
+    });
+    let (left, right) = left.zip(right)?;
+    (left != right).then(|| format!("{left} against {right}"))
 }
 
 fn by_line(left: &str, right: &str, deadline: Instant) -> Differences {
