@@ -40,7 +40,9 @@ pub(crate) fn verdict(calls: &DrainedCalls) -> Vec<(Tone, String)> {
     if calls.may_stop {
         return vec![(
             Tone::Good,
-            format!("no list has an instance of {namespace} here, so they may be stopped"),
+            format!(
+                "no list of this site has its instances of {namespace}. They may be stopped, unless a rule at another site has no other source"
+            ),
         )];
     }
     let staying = calls.staying.iter().take(NAMED_MAX);

@@ -49,7 +49,7 @@ export const siteMessages = defineMessages({
       `${plural(moving, 'service')} would move, and ${formatNumber(staying)} would stay here.`,
     exchange: (here: number, cluster: string, there: number, sites: string) =>
       `Calls go from ${plural(here, 'instance')} of this cluster (${cluster}) to ${plural(there, 'instance')} of ${sites}.`,
-    mayStop: 'No calls arrive; the instances may be stopped',
+    mayStop: 'May be stopped, unless a rule at another site has no other source',
     callsUnknown: 'Calls may still arrive',
     stillCalled: (services: number, rules: number) =>
       `Calls still arrive: ${[services && plural(services, 'service'), rules && plural(rules, 'rule')].filter(Boolean).join(', ')}`,
@@ -109,7 +109,7 @@ export const siteMessages = defineMessages({
     outcome: (moving, staying) => `${formatNumber(moving)} 个服务将转移，${formatNumber(staying)} 个将留在此处。`,
     exchange: (here, cluster, there, sites) =>
       `调用将从本集群（${cluster}）的 ${formatNumber(here)} 个实例转到 ${sites} 的 ${formatNumber(there)} 个实例。`,
-    mayStop: '已无调用到达，可以停止实例',
+    mayStop: '可以停止实例，除非其他站点的规则没有别的来源',
     callsUnknown: '可能仍有调用到达',
     stillCalled: (services, rules) =>
       `仍有调用到达：${[services && `${formatNumber(services)} 个服务`, rules && `${formatNumber(rules)} 条规则`].filter(Boolean).join('、')}`,
