@@ -102,7 +102,8 @@ def check(program, nodes, caller):
                 address = ip
             node = ["--node", f"{HOST}:{PORTS[0]}", "--operator-token-file", f"{PORTS[0]}/operator.token"]
             output(program, "weight", address, str(weight), *node, cwd=nodes)
-        until("the weights", lambda: all('"weight":0.0' in call("GET", "ns/instance/list", port, serviceName="stock") for port in PORTS))
+        for port in PORTS:
+            until("the weights", lambda port=port: '"weight":0.0' in call("GET", "ns/instance/list", port, serviceName="stock"))
         rows = list(documented_rows(caller.section))
         assert rows, f"the table lacks {caller.section}"
         for options, documented in rows:
