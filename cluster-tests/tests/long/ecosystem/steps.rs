@@ -151,7 +151,9 @@ impl<'a> Steps<'a> {
             eventually("every provider has a connection again", 3 * SOON, || async {
                 let rows = https[0].rows(service).await?;
                 let publishers: Vec<_> = rows.iter().flat_map(|row| &row.publishers).collect();
-                ensure!(publishers.len() == providers.len(), "{rows:?}");
+                // A provider with several entries is named once for each.
+                let n_providers = std::collections::BTreeSet::from_iter(providers).len();
+                ensure!(publishers.len() == n_providers, "{rows:?}");
                 ensure!(publishers.iter().all(|p| !p.is_orphan), "{rows:?}");
                 Ok(())
             })
