@@ -75,7 +75,12 @@ pub(super) async fn bad_under_new_leader(stage: &Stage, judge: &Judge<'_>) -> Re
         fleet.start("bad", json!({"wait": "10m"})).await;
         until(|| fleet.contents.borrow().contains(&Some("bad".into()))).await;
         judge.is_set_up.set(true);
-        fleet.see_it_taken_back().await
+        fleet.see_it_taken_back().await?;
+        // The former leader must not bring the bad content back.
+        after(&stage.timeline.repaired, secs(10)).await;
+        fleet.all_hold("old").await;
+        judge.check(&fleet.data_id, Ok(()));
+        Ok(())
     };
     fleet.run_beside(rollout).await
 }
