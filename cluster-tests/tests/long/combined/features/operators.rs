@@ -146,9 +146,11 @@ pub(super) async fn review(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     let approval = async {
         after(&timeline.began, secs(1)).await;
         let asked = Instant::now();
-        let id = proposal["id"].as_str().context("no id")?;
         let approve = async |http: &cluster_tests::Http| {
             let http = http.with_token(&reviewer);
+            // A restored proposal has a new id, and the same digest.
+            let open = http.get_json("/rollcall/v1/proposals").await?;
+            let id = open["items"][0]["id"].as_str().context("no open proposal")?;
             let request = http.request(
                 Method::POST,
                 &format!("/rollcall/v1/proposal/approve?{query}&id={id}"),
