@@ -62,7 +62,10 @@ impl ServiceState {
                 self.meets("a removal creates no service", self.is_persistent.is_none());
                 self.deregister(|publisher, it| publisher == Publisher::Store && it.slot == entry.slot);
             }
-            Call::Register => self.register(connection, &[entry]),
+            Call::Register => {
+                self.leave_out(connection, &[row_of(&entry)]);
+                self.register(connection, &[entry]);
+            }
             Call::Batch => {
                 self.meets(
                     "a removal creates no service",
@@ -73,6 +76,7 @@ impl ServiceState {
                     step.instances.is_empty() && self.is_persistent == Some(true),
                 );
                 let rows: Vec<_> = step.instances.iter().map(row_of).collect();
+                self.leave_out(connection, &rows);
                 self.deregister(|publisher, it| publisher == connection && !rows.contains(&row_of(it)));
                 self.register(connection, &step.instances);
             }
@@ -158,6 +162,21 @@ impl ServiceState {
             .collect();
         gone.iter()
             .for_each(|row| self.ended.extend(self.overridden.take(row)));
+    }
+
+    /// A registration deregisters the other rows of its connection.
+    fn leave_out(&mut self, connection: Publisher, kept: &[Row]) {
+        let is_dropped = |row: Row| {
+            let is_own = |(publisher, it): &(_, Entry)| *publisher == connection && row_of(it) == row;
+            !kept.contains(&row) && self.registered.iter().any(is_own)
+        };
+        let is_silent = |(publisher, it): &(_, Entry)| {
+            *publisher == Publisher::Http && it.unhealthy && is_dropped(row_of(it))
+        };
+        self.meets(
+            "gRPC deregisters an unhealthy instance of HTTP",
+            self.registered.iter().any(is_silent),
+        );
     }
 
     fn deregister_over_grpc(&mut self, connection: Publisher, entry: &Entry) {
