@@ -144,7 +144,8 @@ pub(super) async fn review(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
         }
     });
     let approval = async {
-        after(&timeline.began, secs(1)).await;
+        // Sooner, it could fall between the last backup and the loss of the disks.
+        after(&timeline.began, secs(10)).await;
         let asked = Instant::now();
         let approve = async |http: &cluster_tests::Http| {
             let http = http.with_token(&reviewer);
