@@ -35,6 +35,8 @@ use side::Side;
 /// Sequences that run in step.
 const ROUND: usize = 250;
 const DEFAULT_SEEDS: u64 = 1_000;
+/// Fewer may give some reader no value.
+const COVERING_SEEDS: u64 = 200;
 /// Differences of each kind that are shrunk, and kinds.
 const N_SHRUNK: (usize, usize) = (2, 8);
 
@@ -118,7 +120,9 @@ async fn compare(comparison: &Comparison<'_>) -> Result<()> {
         kinds.is_empty(),
         "Rollcall differs from Nacos. ROLLCALL_SEED=n repeats a seed"
     );
-    recording::check_coverage(&all)?;
+    if n_seeds >= COVERING_SEEDS {
+        recording::check_coverage(&all)?;
+    }
     match std::env::var_os("ROLLCALL_RECORD") {
         Some(_) => recording::save(&all),
         None => Ok(()),

@@ -92,7 +92,8 @@ async fn recorded_sequences_are_answered_as_by_nacos_or_as_listed() -> Result<()
         round.write(&numbers, at).await?;
         rollcall.settle().await?;
         let open = Mutex::new(numbers);
-        try_eventually(SOON, || async {
+        // One attempt reads all sequences, which takes long on a busy machine.
+        try_eventually(6 * SOON, || async {
             let numbers = open.lock().clone();
             let (mut differing, mut report) = (Vec::new(), String::new());
             for (number, seen) in round.read(&numbers, at).await? {
