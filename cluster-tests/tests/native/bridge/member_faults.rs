@@ -1,6 +1,6 @@
 //! One member is behind or cut off while a bridge runs. The tier `combined` also cuts one from Nacos.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use cluster_tests::command_line::rollcall;
 use cluster_tests::{Cluster, Instance, LinkState, Service, eventually};
 
@@ -13,12 +13,8 @@ async fn a_member_that_is_behind_keeps_its_persistent_instances_through_the_end(
     let nacos = FakeNacos::start().await?;
     let cluster = Cluster::builder(3).disk(0).disk(1).disk(2).start().await;
     cluster.all_vote().await;
-    let store = Api::of(cluster.node(0)).get("store").await?;
-    let (leaders, followers): (Vec<_>, Vec<_>) = cluster
-        .nodes()
-        .iter()
-        .partition(|it| store["leader"] == it.address());
-    let (leader, behind) = (leaders.first().context("no leader")?, followers[0]);
+    let first = crate::rollouts::leader(&cluster).await;
+    let [leader, behind] = [0, 1].map(|n| cluster.node((first + n) % 3));
     nacos
         .data()
         .write_persistent("database", 1, Some(persistent_row(1)));

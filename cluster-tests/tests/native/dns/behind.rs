@@ -1,24 +1,19 @@
 //! A node whose replica of the store is behind.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Instance, Service};
 use hickory_proto::op::ResponseCode::{NoError, ServFail};
 
 use super::queries::{resolves, resolves_within};
 use super::{dns_address, with_dns};
-use crate::api::Api;
 
 #[tokio::test]
 async fn only_persistent_instances_fail_and_only_while_most_members_are_well() -> Result<()> {
     let cluster = with_dns(3).disk(0).disk(1).disk(2).start().await;
     cluster.all_vote().await;
-    let store = Api::of(cluster.node(0)).get("store").await?;
-    let (leaders, followers): (Vec<_>, Vec<_>) = cluster
-        .nodes()
-        .iter()
-        .partition(|it| store["leader"] == it.address());
-    let (leader, behind) = (leaders.first().context("no leader")?, followers[0]);
+    let first = crate::rollouts::leader(&cluster).await;
+    let [leader, behind, other] = [0, 1, 2].map(|n| cluster.node((first + n) % 3));
     let (server, http) = (dns_address(behind), leader.http());
     let database = std::net::TcpListener::bind("127.0.0.1:0")?;
     let port = database.local_addr()?.port();
@@ -38,7 +33,7 @@ async fn only_persistent_instances_fail_and_only_while_most_members_are_well() -
     resolves(dns_address(leader), "db.nacos.", NoError, &["127.0.0.1"]).await;
 
     leader.kill();
-    followers[1].kill();
+    other.kill();
     resolves(server, "db.nacos.", NoError, &["127.0.0.1"]).await;
     Ok(())
 }

@@ -107,7 +107,7 @@ async fn have_signals(api: &Api, n: usize) {
 }
 
 /// The position of the leader.
-async fn leader(cluster: &Cluster) -> usize {
+pub(crate) async fn leader(cluster: &Cluster) -> usize {
     eventually("a leader", PATIENCE, || async {
         let store = Api::of(cluster.node(0)).get("store").await?;
         cluster
