@@ -107,6 +107,10 @@ test('a namespace is drained after a dry run, and returns @long', async ({ page,
   await expect(drain).toContainText('Not drained');
   await expect(page.getByText('Nothing is borrowed now')).toBeVisible();
 
+  await sideLink(page, 'Timeline').click();
+  await expect(page.getByText(`${namespace} was drained`)).toBeVisible();
+  await expect(page.getByText(`The drain of ${namespace} ended`)).toBeVisible();
+
   await user.open({ path: '/administration?tab=audit&text=drain' });
   const dryRuns = rowsOf(page, 'Audit log').filter({ hasText: 'Dry run' });
   await expect(dryRuns.first()).toContainText(`namespace: ${namespace}`);

@@ -150,6 +150,7 @@ fn of_instance(
 }
 
 fn of_override(change: OverrideChange) -> Described {
+    let drained = change.drained_namespace().map(|id| Subject::Namespace(id.into()));
     let instance = |service, ip, port, cluster| Subject::Instance {
         service: name_of(&service),
         ip,
@@ -181,7 +182,7 @@ fn of_override(change: OverrideChange) -> Described {
             (subject, times.map(|time| Some(Values::Guard(time?.0))))
         }
     };
-    (EventKind::Override, subject, values)
+    (EventKind::Override, drained.unwrap_or(subject), values)
 }
 
 fn configuration_name(key: &ConfigurationKey) -> Name {

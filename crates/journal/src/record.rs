@@ -194,7 +194,7 @@ pub enum Values {
         /// The pairs that have changed.
         metadata: Vec<(SmolStr, SmolStr)>,
     },
-    /// Of a quarantine: its end, in milliseconds since 1970.
+    /// Of a quarantine, or of the drain of a namespace: its end, in milliseconds since 1970.
     Quarantine(Option<u64>),
     /// Of a guard: its time, in milliseconds.
     Guard(u64),

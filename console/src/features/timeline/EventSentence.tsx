@@ -89,6 +89,7 @@ function sentenceOf({ kind, subject, before, after }: Event): Sentence {
     return after ? 'published' : 'removed';
   }
   if (kind !== 'override') return kind;
+  if ((after ?? before)?.state === 'drained') return after ? 'drained' : 'drainEnded';
   if (subject.type !== 'instance') return after ? 'guarded' : 'guardEnded';
   if (before?.quarantined || after?.quarantined) return after ? 'quarantined' : 'quarantineEnded';
   if ((before?.enabled === false) !== (after?.enabled === false))

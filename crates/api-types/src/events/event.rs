@@ -63,7 +63,7 @@ pub enum EventKind {
     ServiceEmpty,
     /// Such a service has a usable instance again.
     ServiceRecovered,
-    /// An override, a quarantine or a guard was set, changed or ended.
+    /// An override, a quarantine, a guard or the drain of a namespace was set, changed or ended.
     Override,
     /// A configuration, or a gray release of it, was published or removed.
     Configuration,
@@ -212,7 +212,7 @@ pub enum EventSubject {
         /// The name.
         name: String,
     },
-    /// The guard of all services of a namespace.
+    /// The guard of all services of a namespace, or its drain.
     Namespace {
         /// The id of the namespace.
         namespace: String,
@@ -264,7 +264,7 @@ pub struct EventValues {
     /// and values are cut.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<BTreeMap<String, String>>,
-    /// Of a quarantine that ends by itself.
+    /// Of a quarantine that ends by itself, or of a drain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
     /// Of a guard: for how long readers keep the last list.
@@ -279,7 +279,7 @@ pub struct EventValues {
     /// Of a closed proposal: its `outcome`, such as `rejected`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<String>,
-    /// Of a rollout: its `state`, such as `withdrawn`.
+    /// Of a rollout: its `state`, such as `withdrawn`. Of the drain of a namespace: `drained`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
     /// Of a rollout: its step, from 1.

@@ -108,6 +108,14 @@ pub(crate) fn time(of_event: u64) -> Time {
 /// An event in the API.
 pub fn event(record: &Record) -> Event {
     let by = record.by.as_ref();
+    let values = |own: &Values| match (own, &record.subject) {
+        (Values::Quarantine(until), journal::Subject::Namespace(_)) => EventValues {
+            state: Some("drained".into()),
+            until: until.map(Time),
+            ..EventValues::default()
+        },
+        _ => values(own),
+    };
     Event {
         id: record.id.to_string(),
         time: time(record.id.time),

@@ -116,6 +116,7 @@ fn values(values: &EventValues) -> Vec<String> {
             .quarantined
             .map(|quarantined| format!("quarantined={quarantined}")),
         values.weight.map(|weight| format!("weight={weight}")),
+        values.state.clone(),
         values.guard.map(|guard| format!("guard={guard}")),
         values.until.map(|until| format!("until {}", exact(until))),
     ];

@@ -94,7 +94,7 @@ impl InstanceView {
 pub enum OverrideChange {
     /// Weight, `enabled` and metadata of a row.
     Values(ServiceKey, RowKey, [Option<Arc<Override>>; 2]),
-    /// A quarantine.
+    /// A quarantine, or the [drain of a namespace](OverrideChange::drained_namespace).
     Quarantine(ServiceKey, HiddenRows, [Option<Arc<Quarantine>>; 2]),
     /// A guard against empty lists.
     Guard(Guarded, [Option<Millis>; 2]),

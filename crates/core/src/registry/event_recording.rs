@@ -4,6 +4,7 @@ use crate::clock::{self, Now};
 use crate::events::{Cause, Change, Event, InstanceView, OverrideChange, Provenance, Recorder, Since};
 use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
+use crate::registry::drain_record::DrainRecord;
 use crate::registry::record::{Record, RecordKey};
 use crate::registry::service::Rows;
 use crate::registry::state::Registry;
@@ -121,7 +122,7 @@ impl Registry {
         }
     }
 
-    /// Records the change of a quarantine or a guard. Other records make no event.
+    /// Records the change of a quarantine, a guard or a drain. Other records make no event.
     pub(super) fn record_record(
         &self,
         key: &RecordKey,
@@ -145,6 +146,10 @@ impl Registry {
                 });
                 OverrideChange::Guard(guarded.clone(), times)
             }
+            _ if DrainRecord::is_key(key) => match OverrideChange::of_drain(key, records) {
+                Some(change) => change,
+                None => return,
+            },
             _ => return,
         };
         // The changes of rows that follow have the time of the write, and must come after this event.

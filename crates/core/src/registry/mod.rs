@@ -2,7 +2,7 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
+//! | `client_id`, `row`, `listing`, `overrides`, `record`, `drain_record`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
 //! | `tombstones`, `masks`, `further_entries`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `targets` | the row that an address means |
@@ -36,6 +36,7 @@ mod connection_rows;
 mod deregistration;
 mod digest;
 mod distinct_addresses;
+mod drain_record;
 mod edit;
 mod empty_list_guard;
 mod entry_ops;
@@ -95,6 +96,7 @@ pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
 pub use distinct_addresses::needs_distinct_addresses;
+pub use drain_record::{DrainRecord, NOTES_GROUP};
 pub use entry_ops::OpWithEntries;
 #[doc(hidden)]
 pub use former_names::*;

@@ -1,21 +1,18 @@
 //! Which namespaces are drained, here and at other sites.
 //!
-//! A drain of this cluster is a record of operator data, so it needs no quorum. Like the note of an override, it has the form of
-//! the settings of a cluster, which every release replicates and stores.
+//! A drain of this cluster is a [record](DrainRecord) of operator data, so it needs no quorum.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::{ArcSwap, Guard};
-use rollcall_core::registry::{ClusterSettings, Record, RecordKey, RowOp};
-use rollcall_core::{Metadata, Millis, Registry, ServiceKey, Stamp};
-use smol_str::{SmolStr, ToSmolStr, format_smolstr};
+use rollcall_core::clock::ticks;
+use rollcall_core::events::{Cause, Provenance};
+use rollcall_core::registry::{DrainRecord, RecordKey, RowOp};
+use rollcall_core::{Millis, Registry, ServiceKey, Stamp};
+use smol_str::SmolStr;
 
-use crate::operators::services_and_namespaces::NOTES_GROUP;
 use crate::turn::Turn;
-
-/// The name of the service that carries the records.
-const CARRIER: &str = "drains";
 
 /// The cluster time at which the drain of each namespace ends. Those of other sites are qualified, and have none.
 pub type DrainedNamespaces = BTreeMap<SmolStr, Option<Millis>>;
@@ -35,7 +32,7 @@ struct StoredDrain {
 impl Drains {
     pub(super) fn new() -> Self {
         Drains {
-            carrier: ServiceKey::new("", NOTES_GROUP, CARRIER),
+            carrier: DrainRecord::carrier(),
             drained: ArcSwap::default(),
         }
     }
@@ -52,30 +49,20 @@ impl Drains {
         until: Option<Millis>,
         turn: &mut Turn<'_>,
     ) {
-        let record = until.map(|until| {
-            Record::Cluster(Arc::new(ClusterSettings {
-                health_checker: "{}".into(),
-                check_port: 0,
-                uses_instance_port: true,
-                metadata: Metadata::from_pairs([
-                    ("namespace".into(), namespace.into()),
-                    ("until".into(), until.0.to_smolstr()),
-                ]),
-            }))
-        });
-        registry.set_record(&self.key(namespace), record, turn);
+        let record = until.map(|until| DrainRecord::write(namespace, until));
+        registry.set_record(&DrainRecord::key(namespace), record, turn);
     }
 
     /// Reads the records, and removes those that have ended if `may_remove`. Returns true when the drains have changed.
     pub(super) fn follow(&self, registry: &Registry, may_remove: bool, turn: &mut Turn<'_>) -> bool {
         let now = turn.now;
         let has_ended =
-            |drain: &StoredDrain| registry.has_come(&self.key(&drain.namespace), drain.until, now);
+            |drain: &StoredDrain| registry.has_come(&DrainRecord::key(&drain.namespace), drain.until, now);
         for ended in self
             .stored(registry)
             .filter(|drain| may_remove && has_ended(drain))
         {
-            self.expire(registry, &ended, turn);
+            Self::expire(registry, &ended, turn);
         }
         self.update(|drained| {
             drained.retain(|_, until| until.is_none());
@@ -85,15 +72,17 @@ impl Drains {
     }
 
     /// Removes a record with a stamp just above its own, so that a prolongation wins which this member has missed. Each member does
-    /// the same.
-    fn expire(&self, registry: &Registry, ended: &StoredDrain, turn: &mut Turn<'_>) {
+    /// the same, and dates the event at the end of the drain, so that all give it one id.
+    fn expire(registry: &Registry, ended: &StoredDrain, turn: &mut Turn<'_>) {
         let time = ended.stamp.time.saturating_add(1);
-        registry.apply_record(
-            &self.key(&ended.namespace),
-            None,
-            Stamp { time, ..ended.stamp },
-            turn,
-        );
+        let provenance = Provenance {
+            time: ticks(ended.until),
+            ..Provenance::at(ended.stamp.member, Cause::Expired)
+        };
+        let key = DrainRecord::key(&ended.namespace);
+        turn.with_provenance(provenance, |turn| {
+            registry.apply_record(&key, None, Stamp { time, ..ended.stamp }, turn)
+        });
     }
 
     /// Notes the mark of a qualified namespace. Returns true when it has changed.
@@ -126,33 +115,23 @@ impl Drains {
                 let key = RecordKey::Cluster(self.carrier.clone(), name);
                 let RowOp::Record {
                     stamp,
-                    record: Some(Record::Cluster(settings)),
+                    record: Some(record),
                     ..
                 } = registry.record_op(&key)?
                 else {
                     return None;
                 };
+                let DrainRecord { namespace, until, .. } = DrainRecord::read(&key, &record)?;
                 Some(StoredDrain {
-                    namespace: settings
-                        .metadata
-                        .get("namespace")
-                        .filter(|id| self.key(id) == key)?
-                        .into(),
-                    until: Millis(settings.metadata.get("until")?.parse().ok()?),
+                    namespace,
+                    until,
                     stamp,
                 })
             })
-    }
-
-    /// The id of a namespace may be longer than the name of a cluster.
-    fn key(&self, namespace: &str) -> RecordKey {
-        let hash = ServiceKey::new(namespace, NOTES_GROUP, CARRIER).stable_hash();
-        RecordKey::Cluster(self.carrier.clone(), format_smolstr!("{hash:016x}"))
     }
 }
 
 /// True for the key of a drain.
 pub fn is_drain_record(key: &RecordKey) -> bool {
-    key.service()
-        .is_some_and(|carrier| carrier.group() == NOTES_GROUP && carrier.name() == CARRIER)
+    DrainRecord::is_key(key)
 }

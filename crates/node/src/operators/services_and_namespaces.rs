@@ -20,7 +20,7 @@ use crate::turn::Turn;
 pub const DEFAULT_NAMESPACE: &str = "public";
 
 /// Group of the services whose cluster settings hold the notes of overrides. No request may change these settings.
-pub const NOTES_GROUP: &str = "ROLLCALL_OVERRIDE_NOTES";
+pub const NOTES_GROUP: &str = rollcall_core::registry::NOTES_GROUP;
 
 /// A namespace as operators see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
