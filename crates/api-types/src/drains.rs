@@ -121,7 +121,7 @@ impl DrainedCallsQuery {
 pub struct DrainedCalls {
     /// The id of the namespace.
     pub namespace: String,
-    /// True when it is drained at all members, and no list has one of its instances. Then these may be stopped.
+    /// True when it is drained at all members, and no list has one of its instances, here or at a reader. Then these may be stopped.
     pub may_stop: bool,
     /// The number of services whose callers have moved.
     pub moving_count: usize,
@@ -141,8 +141,25 @@ pub struct DrainedCalls {
     pub rule_count: usize,
     /// The nodes of 0.6.0 that poll the namespace. Their callers do not move.
     pub older_readers: Vec<SiteReader>,
+    /// The other nodes that poll it, and have callers of its instances, or have not said yet where their callers go.
+    #[serde(default)]
+    pub readers: Vec<CallingReader>,
     /// The members that have not said where their callers go.
     pub missing: Vec<MissingMember>,
+}
+
+/// The nodes of another site at one address, whose callers may still get instances of a drained namespace.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct CallingReader {
+    /// The address from which they poll.
+    pub address: String,
+    /// Their rules that lend the instances, as far as a poll has room for them.
+    pub rules: Vec<LendingRule>,
+    /// The number of all such rules. 0 for nodes that have not said it, because they run 0.7.0 or have only just heard of the drain.
+    pub rule_count: usize,
 }
 
 /// A fallback rule whose callers a drain does not move.

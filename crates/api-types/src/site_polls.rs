@@ -18,6 +18,9 @@ pub const ACCEPT_UNREADY: &str = "rollcall-accept-unready";
 pub const ACCEPT_DRAINED: &str = "rollcall-accept-drained";
 /// The header of a response whose namespace is drained.
 pub const DRAINED: &str = "rollcall-drained";
+/// The header of a poll whose reader knows of a drain. It has the reader's rules that still lend instances of the namespace, as a
+/// [`CallingReader`](crate::drains::CallingReader) without an address, in JSON and then in base64url.
+pub const LENDING_RULES: &str = "rollcall-lending-rules";
 /// The header of a response whose sender has no majority of its members. Readers prefer a URL that has one.
 pub const NO_MAJORITY: &str = "rollcall-no-majority";
 
@@ -26,7 +29,8 @@ crate::endpoints! {
     ///
     /// It has the services that the caller may read, without borrowed instances. `Accept-Encoding: gzip` is honoured. The
     /// response for a drained namespace has the header `Rollcall-Drained`; readers that heed it send `Rollcall-Accept-Drained`.
-    /// That of a node which finds at least half of its members down has `Rollcall-No-Majority`.
+    /// They then name in `Rollcall-Lending-Rules` the rules by which their callers still get its instances. The response of a node
+    /// which finds at least half of its members down has `Rollcall-No-Majority`.
     PollLists: POST "lists" (ListsQuery, Json<ListsRequest>) -> Json<ListsResponse>;
 }
 

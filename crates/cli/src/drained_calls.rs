@@ -1,7 +1,7 @@
 //! What commands say about the calls that reach a drained namespace.
 
 use rollcall_api_types::drains::{
-    DrainedCalls, DrainedCallsQuery, GetDrainedCalls, LendingRule, StayReason, StayingService,
+    CallingReader, DrainedCalls, DrainedCallsQuery, GetDrainedCalls, LendingRule, StayReason, StayingService,
 };
 use rollcall_platform::printable::Printable;
 use serde::Serialize;
@@ -41,7 +41,7 @@ pub(crate) fn verdict(calls: &DrainedCalls) -> Vec<(Tone, String)> {
         return vec![(
             Tone::Good,
             format!(
-                "no list of this site has its instances of {namespace}. They may be stopped, unless a rule at another site has no other source"
+                "no caller of this site or of its readers gets the instances of {namespace}. They may be stopped"
             ),
         )];
     }
@@ -52,6 +52,7 @@ pub(crate) fn verdict(calls: &DrainedCalls) -> Vec<(Tone, String)> {
     let n_more = calls.staying_count.saturating_sub(reasons.len());
     reasons.extend((n_more > 0).then(|| format!("calls still reach {}", counted(n_more, "further service"))));
     reasons.extend(rules(calls));
+    reasons.extend(calls.readers.iter().flat_map(of_reader));
     let readers = calls.older_readers.iter();
     reasons.extend(readers.map(|it| format!("the reader at {} ignores the drain", it.address)));
     let missing = calls.missing.iter();
@@ -66,18 +67,37 @@ pub(crate) fn verdict(calls: &DrainedCalls) -> Vec<(Tone, String)> {
 
 /// One line for each rule that keeps lending drained instances.
 pub(crate) fn rules(calls: &DrainedCalls) -> Vec<String> {
-    let n_hidden = calls.rule_count.saturating_sub(calls.rules.len());
-    let hidden =
-        (n_hidden > 0).then(|| format!("calls still come through {}", counted(n_hidden, "further rule")));
-    calls.rules.iter().map(lending).chain(hidden).collect()
+    lenders(&calls.rules, calls.rule_count, "")
 }
 
-fn lending(lender: &LendingRule) -> String {
+fn of_reader(reader: &CallingReader) -> Vec<String> {
+    let address = &reader.address;
+    match reader.rule_count {
+        0 => vec![format!(
+            "the reader at {address} has not said yet where its callers go; nodes of 0.7.0 never do"
+        )],
+        count => lenders(&reader.rules, count, &format!(" of the reader at {address}")),
+    }
+}
+
+/// `whose` follows the name of each rule.
+fn lenders(named: &[LendingRule], count: usize, whose: &str) -> Vec<String> {
+    let n_hidden = count.saturating_sub(named.len());
+    let hidden = (n_hidden > 0).then(|| {
+        format!(
+            "calls still come through {}{whose}",
+            counted(n_hidden, "further rule")
+        )
+    });
+    named.iter().map(|it| lending(it, whose)).chain(hidden).collect()
+}
+
+fn lending(lender: &LendingRule, whose: &str) -> String {
     let mut names = Vec::from_iter(lender.services.iter().map(|name| short_name(name).to_string()));
     let n_more = lender.service_count.saturating_sub(names.len());
     names.extend((n_more > 0).then(|| format!("{n_more} more")));
     format!(
-        "the rule {} still sends calls here, to {}; give it a source at another site that has them",
+        "the rule {}{whose} still sends calls here, to {}; give it a source at another site that has them",
         lender.rule,
         names.join(", ")
     )

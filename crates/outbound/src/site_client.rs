@@ -229,14 +229,34 @@ impl SiteClient {
         json: String,
         limits: ResponseLimits,
     ) -> BoxFuture<'a, Result<Response<Vec<u8>>, SiteError>> {
+        self.send_with(
+            url,
+            flags.iter().map(|flag| (*flag, "true")).collect(),
+            json,
+            limits,
+        )
+    }
+
+    /// [`SiteClient::send`] with the names and values of any headers.
+    ///
+    /// # Errors
+    /// The reason why there is no whole response within the limits.
+    #[inline(never)]
+    pub fn send_with<'a>(
+        &'a self,
+        url: String,
+        headers: Vec<(&'a str, &'a str)>,
+        json: String,
+        limits: ResponseLimits,
+    ) -> BoxFuture<'a, Result<Response<Vec<u8>>, SiteError>> {
         Box::pin(async move {
             let request = Request::post(url)
                 .header(CONTENT_TYPE, "application/json")
                 .header(ACCEPT_ENCODING, "gzip")
                 .header(USER_AGENT, "Rollcall");
-            let request = flags
-                .iter()
-                .fold(request, |request, flag| request.header(*flag, "true"));
+            let request = headers
+                .into_iter()
+                .fold(request, |request, (name, value)| request.header(name, value));
             let mut request = request.body(json).map_err(|_| SiteError::NoUrl)?;
             request
                 .headers_mut()

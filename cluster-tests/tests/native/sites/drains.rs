@@ -208,7 +208,89 @@ async fn each_command_says_at_any_time_whether_the_instances_may_be_stopped() ->
     let calls = west.shell.json("rollcall status").await?["drainedCalls"][0].take();
     ensure!(calls["mayStop"] == true && calls["sites"][0] == "east", "{calls}");
 
+    let edge = "rollcall fallbacks set -n prod -g EDGE";
+    east.run(&format!("{edge} --to prod/DEFAULT_GROUP@west")).await?;
+    let of_east = "the rule prod/EDGE/* of the reader at 127.0.0.1 still sends calls here, to orders";
+    all_say(&["do not stop the instances of prod", of_east]).await;
+    east.run(&format!(
+        "{edge} --to prod/DEFAULT_GROUP@west --to prod/DEFAULT_GROUP"
+    ))
+    .await?;
+    all_say(&["may be stopped"]).await;
+
     east.deregister("orders", AT_EAST).await?;
     all_say(&["do not stop the instances of prod", "orders still gets calls"]).await;
     Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_reader_that_has_not_heard_of_a_drain_forbids_the_stop() -> Result<()> {
+    let west = Site::start(quick(1)).await?;
+    west.run(DRAIN).await?;
+    west.shell.shows("rollcall status", &["may be stopped"]).await?;
+    // The poll of 0.7.0.
+    let url = format!(
+        "http://{}/rollcall/v1/lists?namespace=prod",
+        west.node().http_address()
+    );
+    let poll = || {
+        reqwest::Client::new()
+            .post(&url)
+            .header("Rollcall-Accept-Drained", "true")
+    };
+    let says = [
+        "do not stop",
+        "the reader at 127.0.0.1 has not said yet where its callers go",
+    ];
+    cluster_tests::eventually("the reader is named", PATIENCE, || async {
+        let request = poll()
+            .header("Content-Type", "application/json")
+            .body(r#"{"digests":[]}"#);
+        request.send().await?.error_for_status()?;
+        west.shell.shows("rollcall status", &says).await
+    })
+    .await;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn each_member_has_the_same_events_for_the_start_and_the_end_of_a_drain() -> Result<()> {
+    let west = Site::start(quick(3)).await?;
+    for command in [DRAIN, UNDO, "rollcall sites drain -n prod --for 2s"] {
+        west.run(command).await?;
+    }
+    let events_at = async |node: usize| {
+        let address = west.cluster.node(node).http_address();
+        let command = format!("rollcall events -n prod --kind override --node {address}");
+        let events = west.shell.json(&command).await?;
+        let mut events: Vec<serde_json::Value> = serde_json::from_value(events)?;
+        events.sort_by_key(|event| event["id"].to_string());
+        let told = events.iter().map(|it| {
+            let states = [&it["before"], &it["after"]].map(|values| values["state"] == "drained");
+            (
+                it["cause"].as_str().unwrap_or_default(),
+                states,
+                it["by"].is_object(),
+            )
+        });
+        let start = ("operator", [false, true], true);
+        let wanted = [
+            start,
+            ("operator", [true, false], true),
+            start,
+            ("expired", [true, false], false),
+        ];
+        ensure!(told.eq(wanted), "{events:#?}");
+        Ok(Vec::from_iter(events.iter().map(|event| event["id"].clone())))
+    };
+    let mut ids = Vec::new();
+    for node in 0..3 {
+        ids.push(cluster_tests::eventually("four events", PATIENCE, || events_at(node)).await);
+    }
+    assert!(ids.iter().all(|own| *own == ids[0]), "{ids:?}");
+    west.shell
+        .shows("rollcall events -n prod", &["drained until 2", "ended: drained"])
+        .await
 }

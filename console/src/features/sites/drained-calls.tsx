@@ -30,12 +30,14 @@ export function DrainVerdict({ namespace }: { namespace: string }): ReactNode {
   if (error) return <StateBadge tone="warning">{t.callsUnknown}</StateBadge>;
   if (!data) return null;
   if (data.mayStop) return <StateBadge tone="good">{t.mayStop}</StateBadge>;
-  if (data.stayingCount + data.ruleCount === 0) return <StateBadge tone="warning">{t.callsUnknown}</StateBadge>;
-  const called = [...data.staying.map(({ service }) => service), ...data.rules.flatMap(({ services }) => services)];
+  const ruleCount = data.readers.reduce((sum, reader) => sum + reader.ruleCount, data.ruleCount);
+  if (data.stayingCount + ruleCount === 0) return <StateBadge tone="warning">{t.callsUnknown}</StateBadge>;
+  const rules = [data, ...data.readers].flatMap((site) => site.rules);
+  const called = [...data.staying.map(({ service }) => service), ...rules.flatMap(({ services }) => services)];
   const names = [...new Set(called.map(({ name }) => name))];
   return (
     <>
-      <StateBadge tone="warning">{t.stillCalled(data.stayingCount, data.ruleCount)}</StateBadge>{' '}
+      <StateBadge tone="warning">{t.stillCalled(data.stayingCount, ruleCount)}</StateBadge>{' '}
       <SafeText limit={300}>{names.slice(0, NAMED_MAX).join(', ') + (names.length > NAMED_MAX ? ', …' : '')}</SafeText>
     </>
   );
@@ -46,7 +48,16 @@ export function RemainingCalls({ calls }: { calls: Calls }): ReactNode {
   const t = useMessages(siteMessages);
   const common = useMessages(commonMessages);
   const nameOf = useNamespaceName();
-  const { staying, stayingCount, rules, olderReaders } = calls;
+  const { staying, stayingCount, readers, olderReaders } = calls;
+  const named = ({ rule }: Schema['LendingRule'], namespace = rule.namespace) =>
+    [namespace, rule.group ?? '*', rule.service ?? '*'].join('/');
+  const rules = [
+    ...calls.rules.map((it) => ({ ...it, name: named(it, nameOf(it.rule.namespace)) })),
+    ...readers.flatMap(({ rules, address }) =>
+      rules.map((it) => ({ ...it, name: t.ruleOfReader(named(it), address) })),
+    ),
+  ];
+  const silent = readers.filter(({ ruleCount }) => ruleCount === 0);
   return (
     <>
       <MissingNodes missing={calls.missing} />
@@ -55,15 +66,14 @@ export function RemainingCalls({ calls }: { calls: Calls }): ReactNode {
           <SafeText>{t.olderReaders(olderReaders.map((reader) => reader.address).join(', '))}</SafeText>
         </Banner>
       )}
-      {rules.map(({ rule, services, serviceCount }) => (
-        <Banner key={[rule.namespace, rule.group, rule.service].join('/')} tone="warning">
-          <SafeText>
-            {t.lendingRule(
-              [nameOf(rule.namespace), rule.group ?? '*', rule.service ?? '*'].join('/'),
-              serviceCount,
-              services.map(({ name }) => name).join(', '),
-            )}
-          </SafeText>
+      {silent.map(({ address }) => (
+        <Banner key={address} tone="warning">
+          <SafeText>{t.silentReader(address)}</SafeText>
+        </Banner>
+      ))}
+      {rules.map(({ name, services, serviceCount }) => (
+        <Banner key={name} tone="warning">
+          <SafeText>{t.lendingRule(name, serviceCount, services.map((service) => service.name).join(', '))}</SafeText>
         </Banner>
       ))}
       {staying.length > 0 && (

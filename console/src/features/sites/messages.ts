@@ -49,12 +49,15 @@ export const siteMessages = defineMessages({
       `${plural(moving, 'service')} would move, and ${formatNumber(staying)} would stay here.`,
     exchange: (here: number, cluster: string, there: number, sites: string) =>
       `Calls go from ${plural(here, 'instance')} of this cluster (${cluster}) to ${plural(there, 'instance')} of ${sites}.`,
-    mayStop: 'May be stopped, unless a rule at another site has no other source',
+    mayStop: 'May be stopped',
     callsUnknown: 'Calls may still arrive',
     stillCalled: (services: number, rules: number) =>
       `Calls still arrive: ${[services && plural(services, 'service'), rules && plural(rules, 'rule')].filter(Boolean).join(', ')}`,
     lendingRule: (rule: string, count: number, names: string) =>
       `The rule ${rule} still sends calls here, to ${plural(count, 'service')} (${names}). Give it a source at another site.`,
+    ruleOfReader: (rule: string, address: string) => `${rule} of the reader at ${address}`,
+    silentReader: (address: string) =>
+      `The reader at ${address} has not said yet where its callers go. Nodes of 0.7.0 never do.`,
     staying: 'Services that stay',
     reason: 'Why it stays',
     reasons: {
@@ -109,12 +112,14 @@ export const siteMessages = defineMessages({
     outcome: (moving, staying) => `${formatNumber(moving)} 个服务将转移，${formatNumber(staying)} 个将留在此处。`,
     exchange: (here, cluster, there, sites) =>
       `调用将从本集群（${cluster}）的 ${formatNumber(here)} 个实例转到 ${sites} 的 ${formatNumber(there)} 个实例。`,
-    mayStop: '可以停止实例，除非其他站点的规则没有别的来源',
+    mayStop: '可以停止实例',
     callsUnknown: '可能仍有调用到达',
     stillCalled: (services, rules) =>
       `仍有调用到达：${[services && `${formatNumber(services)} 个服务`, rules && `${formatNumber(rules)} 条规则`].filter(Boolean).join('、')}`,
     lendingRule: (rule, count, names) =>
       `规则 ${rule} 仍将调用发往此处的 ${formatNumber(count)} 个服务（${names}）。请为其添加其他站点的来源。`,
+    ruleOfReader: (rule, address) => `${rule}（位于 ${address} 的读取方）`,
+    silentReader: (address) => `${address} 上的读取方尚未报告其调用的去向。0.7.0 的节点不会报告。`,
     staying: '留在此处的服务',
     reason: '留下的原因',
     reasons: {

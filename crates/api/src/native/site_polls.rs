@@ -1,8 +1,10 @@
 //! The handler for the polls of other sites.
 
 use http::header::{CONTENT_ENCODING, HeaderName, HeaderValue};
-use rollcall_api_types::site_polls::{ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, NO_MAJORITY, PollLists};
-use rollcall_app::sites::{Accepted, respond_to_poll};
+use rollcall_api_types::site_polls::{
+    ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, LENDING_RULES, NO_MAJORITY, PollLists,
+};
+use rollcall_app::sites::{Accepted, respond_to_reader};
 use rollcall_node::{Subject, Verb};
 
 use crate::http::request::headers::takes_gzip;
@@ -28,12 +30,13 @@ async fn poll(request: Request<PollLists>) -> Result<Vec<u8>, Failure> {
     accepted.unready = request.headers.contains_key(ACCEPT_UNREADY);
     accepted.drained = request.headers.contains_key(ACCEPT_DRAINED);
     let app = request.app.application();
-    let lists = respond_to_poll(
+    let lists = respond_to_reader(
         app,
         &request.sender,
         &request.query.namespace,
         &request.body,
         accepted,
+        request.headers.get(LENDING_RULES).map(HeaderValue::as_bytes),
     )
     .await?;
     let notes = &request.notes;

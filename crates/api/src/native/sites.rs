@@ -67,7 +67,8 @@ async fn set_drain(request: Request<SetSiteDrain>) -> Result<DrainReport, Failur
 }
 
 async fn end_drain(request: Request<EndSiteDrain>) -> Result<EndedDrain, Failure> {
-    let report = sites::end_drain(request.app.application(), &request.query)?;
+    let by = request.sender.event_author(None);
+    let report = sites::end_drain_as(request.app.application(), by, &request.query)?;
     request.notes.changed((!report.dry_run).then(|| Changed {
         before: json!(report.ended),
         after: json!(null),

@@ -1,29 +1,27 @@
 //! Answers "may I stop these machines now?": finds the calls that reach a namespace although it is drained.
 //!
-//! Each member polls the other site by itself, so each says where its own callers go.
+//! Each member polls the other site by itself, so each says where its own callers go, and what its readers have told it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rollcall_api_types::drains::{DrainedCalls, LendingRule, StayReason, StayingService};
+use rollcall_api_types::drains::{DrainedCalls, StayReason, StayingService};
 use rollcall_core::{Freshness, Millis, RemoteNamespace, Selection, ServiceKey};
-use rollcall_node::fallbacks::{Borrowing, DrainedNamespaces, FallbackRule};
+use rollcall_node::fallbacks::{Borrowing, DrainedNamespaces};
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
 use serde::{Deserialize, Serialize};
 
+use super::lending::Lenders;
 use super::report::{SitesHere, older_readers};
 use crate::application::Application;
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::names;
 use crate::request::sender::Sender;
-use crate::store::fallback_values::shown;
 
 /// Largest number of services in a report.
 const MAX_SERVICES: usize = 1000;
-/// Largest number of clusters of each, and of the services of a rule.
+/// Largest number of clusters of each.
 const MAX_NAMED: usize = 10;
-/// Stands for the groups that have neither an instance nor a rule of their own.
-const ANY_GROUP: &str = "*";
 
 /// Asks a member where its callers go while a namespace is drained.
 #[derive(Serialize, Deserialize)]
@@ -36,7 +34,15 @@ impl Question for DrainedCallsHere {
     type Answer = DrainedCalls;
 
     async fn answer(self, app: &Application, scope: Scope) -> DrainedCalls {
-        at_this_member(app, scope, self.namespace).await
+        let mut calls = at_this_member(app, scope.clone(), self.namespace).await;
+        if app.executor().node().fallbacks.is_drained(&calls.namespace) {
+            calls.readers = app.site_polls().calling_readers(&calls.namespace);
+            for rule in calls.readers.iter_mut().flat_map(|reader| &mut reader.rules) {
+                rule.services.retain(|name| scope.shows(&names::known_key(name)));
+            }
+        }
+        calls.may_stop &= calls.readers.is_empty();
+        calls
     }
 }
 
@@ -51,6 +57,10 @@ pub(super) async fn at_all_members(app: &Application, sender: &Sender, namespace
         .into_iter()
         .for_each(|(_, other)| merge(&mut calls, other));
     calls.older_readers = older_readers(&ask_all(app, sender, SitesHere {}).await, namespace);
+    let is_older = |address: &String| calls.older_readers.iter().any(|it| it.address == *address);
+    calls
+        .readers
+        .retain(|it| it.rule_count > 0 || !is_older(&it.address));
     calls.missing = told.missing;
     calls.may_stop &= calls.older_readers.is_empty() && calls.missing.is_empty();
     calls
@@ -74,6 +84,17 @@ fn merge(all: &mut DrainedCalls, other: DrainedCalls) {
         }
     }
     all.rule_count = all.rule_count.max(other.rule_count).max(all.rules.len());
+    for reader in other.readers {
+        match all
+            .readers
+            .iter_mut()
+            .find(|known| known.address == reader.address)
+        {
+            Some(known) if known.rule_count < reader.rule_count => *known = reader,
+            Some(_) => {}
+            None => all.readers.push(reader),
+        }
+    }
 }
 
 /// The calls at this member, by the decisions that its callers get.
@@ -86,8 +107,7 @@ fn scan(node: &Node, scope: &Scope, namespace: &str) -> DrainedCalls {
     let mut drained = DrainedNamespaces::clone(&node.fallbacks.drained());
     let is_drained = drained.insert(namespace.into(), Some(Millis(0))).is_some();
     let borrowing = |service: &ServiceKey| lists.borrowing_with(&rules, &drained, service);
-    let mut lenders = Vec::from_iter(rules.iter().map(|rule| (rule, LendingRule::new(shown(rule)))));
-    lenders.retain(|(rule, _)| rule.sources.iter().any(|source| source.namespace == namespace));
+    let mut lenders = Lenders::new(&rules, namespace);
     let (mut calls, mut sites) = (DrainedCalls::default(), BTreeSet::new());
     for service in node.registry().catalog().in_namespace(namespace) {
         let own = lists.shown(&service);
@@ -95,19 +115,8 @@ fn scan(node: &Node, scope: &Scope, namespace: &str) -> DrainedCalls {
         if n_called == 0 {
             continue;
         }
-        for (rule, lender) in &mut lenders {
-            let is_lent = |found: Borrowing| {
-                found.rule == **rule && found.borrowed.iter().any(|(source, _)| *source == service)
-            };
-            if borrowers(rule, &service)
-                .filter_map(|it| borrowing(&it))
-                .any(is_lent)
-            {
-                lender.service_count += 1;
-                let is_named = lender.services.len() < MAX_NAMED && scope.shows(&service);
-                lender.services.extend(is_named.then(|| names::name_of(&service)));
-            }
-        }
+        let name = scope.shows(&service).then(|| names::name_of(&service));
+        lenders.visit(&service, name.as_ref(), &borrowing);
         match borrowing(&service) {
             Some(found) if found.has_moved() => {
                 calls.moving_count += 1;
@@ -125,25 +134,15 @@ fn scan(node: &Node, scope: &Scope, namespace: &str) -> DrainedCalls {
             }
         }
     }
-    lenders.retain(|(_, lender)| lender.service_count > 0);
-    calls.rule_count = lenders.len();
-    lenders.retain(|(rule, _)| scope.shows(Subject::Namespace(&rule.namespace)));
-    calls.rules = lenders.into_iter().map(|(_, lender)| lender).collect();
+    calls.rules = lenders.found();
+    calls.rule_count = calls.rules.len();
+    calls
+        .rules
+        .retain(|it| scope.shows(Subject::Namespace(&it.rule.namespace)));
     calls.sites = sites.into_iter().collect();
     calls.may_stop = is_drained && calls.staying_count + calls.rule_count == 0;
     calls.namespace = namespace.to_owned();
     calls
-}
-
-/// The other services to which a rule may lend `service`.
-fn borrowers<'a>(rule: &'a FallbackRule, service: &'a ServiceKey) -> impl Iterator<Item = ServiceKey> + 'a {
-    let groups = match &rule.group {
-        Some(group) => [Some(group.as_str()), None],
-        None => [Some(service.group()), Some(ANY_GROUP)],
-    };
-    let keys = groups.into_iter().flatten();
-    keys.map(|group| ServiceKey::new(&rule.namespace, group, service.name()))
-        .filter(move |key| key != service)
 }
 
 fn staying(node: &Node, service: &ServiceKey, found: Option<&Borrowing>) -> StayingService {

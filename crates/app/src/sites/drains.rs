@@ -1,10 +1,13 @@
 //! Sets, ends and lists drains. `rollcall_node::fallbacks` applies them.
 
+use std::sync::Arc;
+
 use rollcall_api_types::drains::{
     Drain, DrainBody, DrainQuery, DrainReport, DrainedCalls, DrainedCallsQuery, Drains, EndedDrain,
 };
 use rollcall_api_types::{ApiError, Time};
 use rollcall_consensus::StoreError;
+use rollcall_core::events::Author;
 use rollcall_core::{Millis, RemoteNamespace};
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
@@ -90,7 +93,8 @@ pub async fn set_drain(
         missing: polls.missing,
     };
     if !query.dry_run {
-        exec.with_node(|node, turn| node.set_drain(namespace, Some(until), turn));
+        let by = sender.event_author(None);
+        exec.with_node_as(by, |node, turn| node.set_drain(namespace, Some(until), turn));
     }
     Ok(report)
 }
@@ -100,11 +104,23 @@ pub async fn set_drain(
 /// # Errors
 /// The namespace is wrong.
 pub fn end_drain(app: &Application, query: &DrainQuery) -> Result<EndedDrain, ApiError> {
+    end_drain_as(app, None, query)
+}
+
+/// [`end_drain`], with the author that the event names.
+///
+/// # Errors
+/// The namespace is wrong.
+pub fn end_drain_as(
+    app: &Application,
+    by: Option<Arc<Author>>,
+    query: &DrainQuery,
+) -> Result<EndedDrain, ApiError> {
     let exec = app.executor();
     let namespace = known_namespace(app, &query.namespace)?;
     let ended = drain_of(exec.node(), namespace);
     if !query.dry_run {
-        exec.with_node(|node, turn| node.set_drain(namespace, None, turn));
+        exec.with_node_as(by, |node, turn| node.set_drain(namespace, None, turn));
     }
     Ok(EndedDrain {
         dry_run: query.dry_run,

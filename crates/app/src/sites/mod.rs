@@ -4,8 +4,9 @@ pub mod administration;
 mod checks;
 pub(crate) mod drained_calls;
 mod drains;
+mod lending;
 pub(crate) mod polls;
 pub mod report;
 
-pub use drains::{drained_calls, end_drain, list_drains, set_drain};
-pub use polls::{Accepted, EncodedLists, respond_to_poll, save_lists, save_lists_in};
+pub use drains::{drained_calls, end_drain, end_drain_as, list_drains, set_drain};
+pub use polls::{Accepted, EncodedLists, respond_to_poll, respond_to_reader, save_lists, save_lists_in};

@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 use tracing::{error, info, warn};
 
 use crate::application::Application;
+use crate::sites::lending;
 use crate::sites::polls::files;
 use crate::sites::polls::requests::Requester;
 use crate::sites::polls::source::{Source, SourceData};
@@ -155,9 +156,18 @@ async fn run_source(app: Application, source: Arc<Source>) {
             sleep(duration(pause)).await;
             let request = reader.lock().request();
             let accepts_unready = reader.lock().accepts_unready(app.executor().now().mono);
+            let node = app.executor().node();
+            let is_drained = node.fallbacks.is_drained(&source.name.to_string());
+            let lending_rules = is_drained.then(|| lending::header_for(node, &source.name));
             match &requester {
                 Ok(requester) => requester
-                    .send(url, &source.name.namespace, &request, accepts_unready)
+                    .send(
+                        url,
+                        &source.name.namespace,
+                        &request,
+                        accepts_unready,
+                        lending_rules.as_deref(),
+                    )
                     .await
                     .map_err(PollError::from),
                 Err(error) => Err(PollError::Transport(error.to_string())),

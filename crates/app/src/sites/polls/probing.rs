@@ -44,7 +44,7 @@ pub(crate) async fn probe(app: &Application, site: &Site) -> Result<Vec<FailedUr
         probes.push(join_all(
             site.urls
                 .iter()
-                .map(|url| requester.send(url, namespace, &request, false)),
+                .map(|url| requester.send(url, namespace, &request, false, None)),
         ));
     }
     let results = join_all(probes).await;

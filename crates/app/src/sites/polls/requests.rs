@@ -2,7 +2,7 @@
 
 use rollcall_api_types::Endpoint;
 use rollcall_api_types::site_polls::{
-    ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, ListsRequest, NO_MAJORITY, PollLists,
+    ACCEPT_DRAINED, ACCEPT_UNREADY, DRAINED, LENDING_RULES, ListsRequest, NO_MAJORITY, PollLists,
 };
 use rollcall_consensus::parts::sites::Site;
 use rollcall_core::Millis;
@@ -82,13 +82,15 @@ impl Requester {
         namespace: &str,
         request: &ListsRequest,
         accepts_unready: bool,
+        lending_rules: Option<&str>,
     ) -> Result<Response, RequestFailure> {
         // The id of a namespace needs no escaping, and texts and numbers cannot fail to encode.
         let url = format!("{url}{}?namespace={namespace}", PollLists::PATH);
         let json = serde_json::to_string(request).unwrap_or_default();
-        let mut flags = vec![ACCEPT_DRAINED];
-        flags.extend(accepts_unready.then_some(ACCEPT_UNREADY));
-        let response = self.client.send(url, &flags, json, self.limits).await?;
+        let mut headers = vec![(ACCEPT_DRAINED, "true")];
+        headers.extend(accepts_unready.then_some((ACCEPT_UNREADY, "true")));
+        headers.extend(lending_rules.map(|rules| (LENDING_RULES, rules)));
+        let response = self.client.send_with(url, headers, json, self.limits).await?;
         let exec = self.app.executor();
         let members = exec.node().reports.members(exec.now());
         let context = PollContext {

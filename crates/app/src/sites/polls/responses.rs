@@ -12,6 +12,7 @@ use rollcall_sites::sender::{PAGE_BYTES, Poll};
 use crate::application::Application;
 use crate::namespaces::production_mark;
 use crate::request::sender::Sender;
+use crate::sites::lending;
 use crate::sites::polls::vouching::{doubt, has_majority, keeps_unproven_list, serves};
 
 /// Largest number of polls that wait for a builder.
@@ -55,6 +56,22 @@ pub async fn respond_to_poll(
     request: &ListsRequest,
     accepted: Accepted,
 ) -> Result<EncodedLists, ApiError> {
+    respond_to_reader(app, caller, namespace, request, accepted, None).await
+}
+
+/// [`respond_to_poll`], which also notes the header [`LENDING_RULES`](rollcall_api_types::site_polls::LENDING_RULES).
+///
+/// # Errors
+/// Those of [`respond_to_poll`].
+pub async fn respond_to_reader(
+    app: &Application,
+    caller: &Sender,
+    namespace: &str,
+    request: &ListsRequest,
+    accepted: Accepted,
+    lending_rules: Option<&[u8]>,
+) -> Result<EncodedLists, ApiError> {
+    let told = lending_rules.and_then(lending::decode);
     let poll = (!request.probe).then_some(Poll::new(request)?);
     let builders = &app.site_polls().builders;
     if builders.n_waiting() >= MAX_WAITING {
@@ -72,7 +89,7 @@ pub async fn respond_to_poll(
             let response = build(&app, &caller.scope, &namespace, poll.as_ref(), accepted)?;
             if poll.is_some() {
                 app.site_polls()
-                    .note_reader(&caller, &namespace, accepted.drained);
+                    .note_reader(&caller, &namespace, accepted.drained, told);
             }
             let (body, is_gzip) =
                 encode(&response, accepted).map_err(|error| ApiError::new(ErrorCode::Internal, error))?;

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
+use rollcall_api_types::drains::CallingReader;
 use rollcall_api_types::sites::SiteReader;
 use rollcall_core::metrics::{Family, Sample, Value};
 use rollcall_core::{Count, Metrics, Millis, RemoteNamespace};
@@ -24,6 +25,8 @@ use crate::sites::polls::source::{Source, SourceStatus};
 const START_TIMEOUT: Millis = Millis::secs(10);
 /// How long a reader is remembered.
 const READER_TTL: Millis = Millis::secs(600);
+/// How long what a poll has told about calls outweighs later polls from its address, which may be those of other nodes.
+const TOLD_LASTS: Millis = Millis::secs(3);
 /// Largest number of remembered readers.
 const MAX_READERS: usize = 256;
 /// Largest number of remembered namespaces of one reader.
@@ -42,6 +45,20 @@ struct ReaderKey {
 struct LastPolls {
     any: Millis,
     ignoring_drains: Option<Millis>,
+    /// The last poll that did not say where the reader's callers go.
+    silent: Option<Millis>,
+    /// The last poll that named rules which lend drained instances.
+    lending: Option<(Millis, CallingReader)>,
+}
+
+impl LastPolls {
+    /// `None` when the reader has said that its callers get no instance of the namespace.
+    fn calls(&self) -> Option<CallingReader> {
+        let holds = |time: &Millis| self.any.since(*time) < TOLD_LASTS;
+        let lending = self.lending.as_ref().filter(|(time, _)| holds(time));
+        let told = lending.map(|(_, told)| told.clone());
+        told.or_else(|| self.silent.filter(holds).map(|_| CallingReader::default()))
+    }
 }
 
 /// The state of both ends.
@@ -132,7 +149,13 @@ impl SitePolls {
         }
     }
 
-    pub(super) fn note_reader(&self, caller: &Sender, namespace: &str, heeds_drains: bool) {
+    pub(super) fn note_reader(
+        &self,
+        caller: &Sender,
+        namespace: &str,
+        heeds_drains: bool,
+        told: Option<CallingReader>,
+    ) {
         let key = ReaderKey {
             account: caller.author(None),
             address: caller.from,
@@ -143,6 +166,11 @@ impl SitePolls {
         last.any = caller.admitted.mono;
         if !heeds_drains {
             last.ignoring_drains = Some(last.any);
+        }
+        match told {
+            None => last.silent = Some(last.any),
+            Some(told) if told.rule_count > 0 => last.lending = Some((last.any, told)),
+            Some(_) => {}
         }
         evict_oldest(namespaces, MAX_READER_NAMESPACES, |last| Some(last.any));
         evict_oldest(&mut *readers, MAX_READERS, |namespaces| {
@@ -158,6 +186,19 @@ impl SitePolls {
     /// The nodes of 0.6.0 that poll this one now.
     pub(crate) fn readers_ignoring_drains(&self) -> Vec<SiteReader> {
         self.readers_within(STALE_AFTER, |last| last.ignoring_drains)
+    }
+
+    /// The readers that poll a namespace now, unless they have said that their callers get none of its instances.
+    pub(crate) fn calling_readers(&self, namespace: &str) -> Vec<CallingReader> {
+        let now = self.exec.now().mono;
+        let readers = self.readers.lock();
+        let calling = readers.iter().filter_map(|(key, namespaces)| {
+            let last = namespaces.get(namespace)?;
+            let mut calls = last.calls().filter(|_| now.since(last.any) <= STALE_AFTER)?;
+            calls.address = key.address.to_string();
+            Some(calls)
+        });
+        calling.collect()
     }
 
     fn readers_within(&self, max_age: Millis, time: fn(&LastPolls) -> Option<Millis>) -> Vec<SiteReader> {
