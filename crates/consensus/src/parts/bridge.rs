@@ -100,10 +100,12 @@ pub(super) fn is_running(tables: &mut Tables<'_>) -> bool {
     head(tables).1
 }
 
+/// Nacos gets nothing of the reserved groups, so no comparison covers them.
 fn has_release_after(tables: &mut Tables<'_>, version: u64) -> bool {
     let mut has_newer = false;
-    tables.scan(CONFIGURATIONS, &[], |_, row| {
-        has_newer |= postcard::from_bytes::<Release>(row).is_ok_and(|release| release.version > version);
+    tables.scan(CONFIGURATIONS, &[], |key, row| {
+        has_newer |= postcard::from_bytes::<Release>(row).is_ok_and(|release| release.version > version)
+            && !postcard::from_bytes::<Key>(key).is_ok_and(|key| key.is_reserved());
         ControlFlow::Continue(())
     });
     has_newer

@@ -204,6 +204,7 @@ impl Command {
                 | instances::Command::DeleteIf { .. } => 1,
             },
             Command::Configurations(command) => match command {
+                _ if command.changes_reserved() => configurations::reserved::LEVEL,
                 Plain::Publish(..) | Plain::Remove(..) | Plain::Promote(..) | Plain::Complete => 1,
                 Plain::Edit(_) => 2,
                 Plain::Batch(..) | Plain::BatchWithInstances(..) => 5,

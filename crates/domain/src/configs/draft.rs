@@ -1,7 +1,9 @@
 //! The rules for what clients publish. The lengths are those of Nacos, which counts UTF-16 units.
 
 use md5::{Digest, Md5};
-use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition, Key, Publication, Which};
+use rollcall_consensus::parts::configurations::{
+    Attributes, Audience, Condition, Key, Publication, Which, reserved,
+};
 use rollcall_consensus::parts::secrets::references;
 use rollcall_core::{ConfigurationKey, Limit, Limits, limits};
 use smol_str::SmolStr;
@@ -65,9 +67,18 @@ pub struct Draft {
 /// # Errors
 /// [`Refusal::Name`], [`Refusal::Blank`].
 pub fn key(namespace: &str, group: &str, data_id: &str) -> Result<ConfigurationKey, Refusal> {
+    if group.starts_with(reserved::PREFIX) {
+        let value = format!("{group} is reserved for `rollcall prompts` and `rollcall skills`");
+        return Err(Refusal::Blank { name: "group", value });
+    }
+    stored_key(namespace, group, data_id)
+}
+
+/// As [`key`], also for a [`reserved`] group.
+fn stored_key(namespace: &str, group: &str, data_id: &str) -> Result<ConfigurationKey, Refusal> {
     limits::check_namespace(namespace)?;
     limits::check_data_id(data_id)?;
-    limits::check_group(group)?;
+    limits::check_group(group.strip_prefix(reserved::PREFIX).unwrap_or(group))?;
     for (name, value) in [("dataId", data_id), ("group", group)] {
         if value.trim().is_empty() {
             let value = value.to_owned();
@@ -172,7 +183,16 @@ impl Draft {
     /// # Errors
     /// The first broken rule.
     pub fn check(self, table: &Table, limits: &Limits) -> Result<Publication, Refusal> {
-        let key = key(&self.namespace, &self.group, &self.data_id)?;
+        key(&self.namespace, &self.group, &self.data_id)?;
+        self.check_stored(table, limits)
+    }
+
+    /// As [`Draft::check`], also for a [`reserved`] group. Only for names that no caller has chosen.
+    ///
+    /// # Errors
+    /// The first broken rule.
+    pub fn check_stored(self, table: &Table, limits: &Limits) -> Result<Publication, Refusal> {
+        let key = stored_key(&self.namespace, &self.group, &self.data_id)?;
         if self.text.trim().is_empty() {
             return Err(Refusal::NoText(self.text));
         }

@@ -1,5 +1,5 @@
 //! Chooses the entries that give way when the history is full: the oldest ones of the configurations with the most entries.
-//! What an undo needs goes last, in the order of its age.
+//! What an undo needs goes last, in the order of its age. Entries of [reserved](super::reserved) groups go first.
 //!
 //! One member chooses, and the log carries the numbers. So all replicas evict alike, and publications keep their level and need
 //! no index. A configuration always loses its oldest entries first, because the text of a creation goes with the next entry.
@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 
 pub use super::EVICTION_LEVEL as LEVEL;
 use super::history::{self, What};
-use super::{Which, look, publish};
+use super::{Key, Which, look, publish};
 use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF};
 use crate::tables::{ReadRows, RowsError, Tables, full_key};
 
@@ -84,6 +84,7 @@ struct Candidate {
 /// The entries of one configuration, as numbers in ascending order.
 #[derive(Default)]
 struct EntryList {
+    is_reserved: bool,
     n_entries: usize,
     /// Those that may give way.
     oldest: Vec<u64>,
@@ -119,7 +120,8 @@ impl EntryList {
     fn rank_into(self, found: &mut Vec<Candidate>, rows: &dyn ReadRows) -> Result<(), RowsError> {
         let n_of_last_change = self.n_of_last_change(rows)?;
         for (n_left, number) in (1..=self.n_entries).rev().zip(self.oldest) {
-            let rank = Reverse(if n_left > n_of_last_change { n_left } else { 1 });
+            let rank = if n_left > n_of_last_change { n_left } else { 1 };
+            let rank = Reverse(if self.is_reserved { usize::MAX } else { rank });
             found.push(Candidate { rank, number });
         }
         if found.len() >= 2 * MAX_PLANNED {
@@ -158,6 +160,8 @@ fn candidates(rows: &dyn ReadRows, end: u64) -> Result<Vec<Candidate>, RowsError
                     return ControlFlow::Break(());
                 }
                 configuration.clone_into(&mut current);
+                let key = postcard::from_bytes::<Key>(configuration.get(1..).unwrap_or_default());
+                entries.is_reserved = key.is_ok_and(|key| key.is_reserved());
             }
             entries.push(u64::from_be_bytes(*number), end);
         }

@@ -105,9 +105,14 @@ pub(super) fn add(
     key: &Key,
     which: &Which,
     what: What,
-    release: Release,
+    mut release: Release,
     Cause { origin, note }: Cause<'_>,
 ) {
+    // The entry stays for events and webhooks. With the size 0, every release counts its bytes right.
+    if key.is_reserved() && what != What::Created {
+        tables.remove(CONFIGURATION_TEXTS, &text_key(release.version));
+        release.size = 0;
+    }
     // A command may change several releases, and each entry needs a number of its own.
     let mut number = first_number(tables.version());
     while tables.get(CONFIGURATION_HISTORY, &number.to_be_bytes()).is_some() {

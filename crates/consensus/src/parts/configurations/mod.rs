@@ -7,6 +7,7 @@
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
 //! | [`eviction`] | which of them give way when the history is full |
+//! | [`reserved`] | the groups in which features keep their own data |
 //! | `author_name.rs` | the facts in the name of an author |
 //! | `look.rs` | what the rest of the program reads |
 
@@ -16,6 +17,7 @@ pub mod eviction;
 mod history;
 mod look;
 mod publish;
+pub mod reserved;
 mod reverts;
 pub mod rules;
 #[cfg(test)]

@@ -217,7 +217,10 @@ fn unmet(
 ) -> Option<(Pattern, Requirement)> {
     let mut rules = all(tables);
     rules.retain(|rule| !exemption.is_copy && rule.holds_for(action.key(), &exemption.roles));
-    rules.first()?;
+    let first = rules.first()?;
+    if action.key().is_reserved() {
+        return Some((first.pattern.clone(), Requirement::Review));
+    }
     let formal = release(tables, action.key(), &Which::Formal);
     let is_unheard = reach == Some(Reach::Nobody);
     let changes_content = match action {

@@ -455,3 +455,26 @@ fn an_eviction_keeps_its_bytes_and_its_level() {
     assert_eq!(hex(&postcard::to_stdvec(&command).unwrap()), "010b0280028104");
     assert_eq!(command.level(), 8);
 }
+
+#[test]
+fn a_reserved_group_has_its_level_keeps_no_former_text_and_gives_way_first() {
+    let (mut world, reserved) = (
+        World::new(),
+        Key {
+            group: "~skills".into(),
+            ..key("pdf")
+        },
+    );
+    world.publish_often("busy", 50);
+    for digit in 0..5 {
+        world.publish(&digit.to_string().repeat(1 << 20), |it| it.key = reserved.clone());
+    }
+    world.publish_often("busy", 5);
+    assert_eq!(world.n_rows(table_numbers::CONFIGURATION_TEXTS), 55 + 1);
+    world.evict_to(59 * 258);
+    assert!(entries(&world.rows, &reserved).unwrap().is_empty() && world.history("busy").len() > 50);
+    let removal = Command::Remove(reserved, Which::Formal, origin(1, KEPT));
+    for command in [removal.clone().with_exemption(Exemption::default()), removal] {
+        assert_eq!(parts::Command::from(command).level(), 11);
+    }
+}

@@ -1,0 +1,119 @@
+//! Tests of the table.
+
+use rollcall_consensus::parts::configurations::{Attributes, Author, Key};
+
+use super::*;
+
+fn release(id: u64, md5: u8, audience: Option<Audience>) -> Box<Release> {
+    Box::new(Release {
+        id,
+        version: id,
+        md5: [md5; 16],
+        size: 1,
+        created: 0,
+        modified: 0,
+        author: Author::default(),
+        attributes: Attributes::default(),
+        audience,
+    })
+}
+
+fn change(name: &str, now: Option<Box<Release>>) -> Change {
+    let audience = now.as_ref().and_then(|now| now.audience.clone());
+    Change::Release {
+        key: Key {
+            namespace: "public".into(),
+            group: "g".into(),
+            data_id: name.into(),
+        },
+        which: Which::of(audience.as_ref()),
+        now,
+    }
+}
+
+fn key(name: &str) -> ConfigurationKey {
+    ConfigurationKey::new("", "g", name)
+}
+
+#[test]
+fn readers_get_the_release_that_is_meant_for_them() {
+    let table = Table::default();
+    let beta = Audience::Addresses("10.0.0.1, 10.0.0.2".into());
+    for (id, audience) in [
+        (1, None),
+        (2, Some(beta)),
+        (3, Some(Audience::Tag("blue".into()))),
+    ] {
+        table.take(change("a", Some(release(id, 0, audience))));
+    }
+    let got = |ip: &str, tag| {
+        let reader = Reader {
+            ip: ip.into(),
+            tag,
+            channel: Some(Channel::Http),
+        };
+        table.release(&key("a"), &reader).map(|release| release.id)
+    };
+    assert_eq!(got("10.0.0.2", Tag::None), Some(2));
+    assert_eq!(got("10.0.0.2", Tag::Only("blue".into())), Some(2));
+    assert_eq!(got("10.0.0.3", Tag::None), Some(1));
+    assert_eq!(got("10.0.0.3", Tag::Own("blue".into())), Some(3));
+    assert_eq!(got("10.0.0.3", Tag::Own("red".into())), Some(1));
+    assert_eq!(got("10.0.0.3", Tag::Only("red".into())), None);
+}
+
+#[test]
+fn only_another_text_or_audience_is_a_change_for_readers() {
+    let table = Table::default();
+    let take = |now| table.take(change("a", now)).is_some();
+    assert!(take(Some(release(1, 1, None))));
+    assert!(!take(Some(release(1, 1, None))));
+    assert!(take(Some(release(1, 2, None))));
+    assert!(take(None));
+    assert!(!take(None));
+    assert!(table.is_empty());
+}
+
+#[test]
+fn a_table_that_is_told_anew_replaces_the_former_one_at_once() {
+    let table = Table::default();
+    for (name, id) in [("same", 1), ("gone", 2), ("changed", 3)] {
+        table.take(change(name, Some(release(id, 1, None))));
+    }
+    table.begin_anew();
+    assert_eq!(table.take(change("same", Some(release(1, 1, None)))), None);
+    assert_eq!(table.take(change("changed", Some(release(3, 2, None)))), None);
+    assert_eq!(table.take(change("new", Some(release(4, 1, None)))), None);
+    assert_eq!(table.len(), 3, "readers see the former table");
+    assert!(table.release(&key("gone"), &Reader::default()).is_some());
+    assert_eq!(table.complete(), ["changed", "new", "gone"].map(key));
+    assert_eq!(table.release(&key("gone"), &Reader::default()), None);
+    assert_eq!((table.with_id(2), table.with_id(4)), (None, Some(key("new"))));
+}
+
+#[test]
+fn a_search_stays_in_its_namespace_and_keeps_the_order_of_creation() {
+    let table = Table::default();
+    for (id, namespace, name) in [
+        (1, "b", "z"),
+        (2, "b", "a"),
+        (3, "b-b", "a"),
+        (4, "a", "a"),
+        (5, "ba", "a"),
+    ] {
+        let key = Key {
+            namespace: namespace.into(),
+            group: "g".into(),
+            data_id: name.into(),
+        };
+        table.take(Change::Release {
+            key,
+            which: Which::Formal,
+            now: Some(release(id, 1, None)),
+        });
+    }
+    let found = table.find("b", |_, _| true);
+    let ids: Vec<_> = found.iter().map(|(_, release)| release.id).collect();
+    assert_eq!(ids, [1, 2]);
+    assert_eq!(table.n_by_namespace()["b"], 2);
+}
