@@ -282,6 +282,7 @@ tier_soak() {
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   step cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
   ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
+  ignored_tests --test native -- ai::cost drafts_at_the_limit
   ignored_tests --test native -- ageing::years
   if unshare --mount true 2>/dev/null; then
     ignored_tests --config "target.'cfg(unix)'.runner = 'unshare --mount'" --test native -- capacity::volumes::

@@ -20,6 +20,11 @@ const PATH: &str = "__nacos.agent.endpoint.path__";
 const TLS: &str = "__nacos.agent.endpoint.supportTls__";
 const PROTOCOL: &str = "__nacos.agent.endpoint.protocol__";
 const QUERY: &str = "__nacos.agent.endpoint.query__";
+/// The fields that only an interface of A2A 1.0 has, each with its key in the metadata of an endpoint.
+const LATER_FIELDS: [(&str, &str); 2] = [
+    ("tenant", "__nacos.agent.endpoint.tenant__"),
+    ("protocolVersion", "__nacos.agent.endpoint.protocolVersion__"),
+];
 
 /// Where the URLs in a card come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,12 +64,26 @@ pub(crate) fn complete_interface(card: &mut Value) {
     }
 }
 
+/// Gives each further interface both names of its transport. Java copies interfaces of A2A 1.0 there, and Python reads `transport`.
+fn complete_transports(card: &mut Value) {
+    let further = card.get_mut("additionalInterfaces").and_then(Value::as_array_mut);
+    for one in further.into_iter().flatten().filter(|one| one.is_object()) {
+        let transport = or(text(&one["transport"]), text(&one["protocolBinding"])).to_owned();
+        for field in ["transport", "protocolBinding"] {
+            if !transport.is_empty() {
+                fill(&mut one[field], transport.as_str());
+            }
+        }
+    }
+}
+
 /// Checks a card, and fills the fields without which the Python SDK refuses it.
 pub fn check_card(
     namespace: &str,
     mut card: Value,
     registration: RegistrationType,
 ) -> Result<NewVersion, SpecError> {
+    complete_transports(&mut card);
     shape::CARD.conform("agentCard", &mut card)?;
     layout::check_name(AiKind::Agent, "agentCard.name", text(&card["name"]))?;
     layout::check_version("agentCard.version", text(&card["version"]))?;
@@ -122,6 +141,21 @@ pub fn endpoint_metadata(
     Metadata::from_pairs(pairs.map(|(key, value)| (key.into(), value.into())))
 }
 
+/// The metadata of an endpoint with its tenant and its version of A2A, where they are not blank.
+pub fn with_later_fields(metadata: &Metadata, tenant: &str, protocol_version: &str) -> Metadata {
+    let later = LATER_FIELDS
+        .map(|(_, key)| key)
+        .into_iter()
+        .zip([tenant, protocol_version]);
+    let given = later.filter(|(_, value)| !value.trim().is_empty());
+    Metadata::from_pairs(
+        metadata
+            .iter()
+            .cloned()
+            .chain(given.map(|(key, value)| (key.into(), value.into()))),
+    )
+}
+
 fn interface(instance: &Instance) -> Value {
     let said = |key| instance.metadata.get(key).unwrap_or_default();
     let scheme = or(said(PROTOCOL), "http").to_ascii_lowercase();
@@ -134,7 +168,11 @@ fn interface(instance: &Instance) -> Value {
     if !said(QUERY).is_empty() {
         url.extend(["?", said(QUERY)]);
     }
-    json!({"url": url, "transport": or(said(TRANSPORT), DEFAULT_TRANSPORT)})
+    let mut interface = json!({"url": url, "transport": or(said(TRANSPORT), DEFAULT_TRANSPORT)});
+    for (field, key) in LATER_FIELDS.into_iter().filter(|(_, key)| !said(key).is_empty()) {
+        interface[field] = said(key).into();
+    }
+    interface
 }
 
 /// What the card for one reader depends on.
@@ -169,12 +207,19 @@ impl AgentEndpoints {
         remove(card, &FIELDS);
         let registration =
             RegistrationType::parse(text(&card["registrationType"]))?.unwrap_or(RegistrationType::Url);
-        Ok(AgentEndpoints {
+        let mut endpoints = AgentEndpoints {
             service,
             registration,
             stored,
             protocol_version: text(&card["protocolVersion"]).into(),
-        })
+        };
+        if items(&endpoints.stored[INTERFACES]).is_empty() {
+            let stored = &endpoints.stored;
+            let preferred = json!({"url": stored["url"], "transport": stored["preferredTransport"]});
+            endpoints.stored[INTERFACES] =
+                endpoints.supported_interfaces(&preferred, items(&stored["additionalInterfaces"]));
+        }
+        Ok(endpoints)
     }
 
     /// Chooses `url` by rendezvous hashing: a reader keeps its endpoint when another one leaves.
@@ -194,14 +239,19 @@ impl AgentEndpoints {
         let Some(chosen) = all.iter().max_by_key(rank) else {
             return self.stored.clone();
         };
-        let mut fields = json!({"url": chosen["url"], "preferredTransport": chosen["transport"], "additionalInterfaces": all});
-        if self.stored.get(INTERFACES).is_some() {
-            let in_order = [chosen]
-                .into_iter()
-                .chain(all.iter().filter(|other| *other != chosen));
-            fields[INTERFACES] = in_order.map(|one| self.supported_interface(one)).collect();
-        }
-        fields
+        let interfaces = self.supported_interfaces(chosen, &all);
+        json!({"url": chosen["url"], "preferredTransport": chosen["transport"], "additionalInterfaces": all, INTERFACES: interfaces})
+    }
+
+    /// Endpoints in the form of A2A 1.0, where the preferred one comes first.
+    fn supported_interfaces(&self, preferred: &Value, all: &[Value]) -> Value {
+        let is_other = |one: &&Value| {
+            ["url", "transport", "tenant"]
+                .iter()
+                .any(|field| one[field] != preferred[field])
+        };
+        let in_order = [preferred].into_iter().chain(all.iter().filter(is_other));
+        in_order.map(|one| self.supported_interface(one)).collect()
     }
 
     /// An endpoint in the form of A2A 1.0, with the further fields of the stored interface for its transport.
@@ -209,11 +259,18 @@ impl AgentEndpoints {
         let transport = text(&endpoint["transport"]);
         let stored = items(&self.stored[INTERFACES])
             .iter()
+            .filter(|one| one.is_object())
             .find(|one| text(&one["protocolBinding"]).eq_ignore_ascii_case(transport));
         let mut interface = stored
             .cloned()
             .unwrap_or_else(|| json!({"protocolBinding": transport}));
         interface["url"] = endpoint["url"].clone();
+        for (field, _) in LATER_FIELDS
+            .into_iter()
+            .filter(|(field, _)| endpoint[field].is_string())
+        {
+            interface[field] = endpoint[field].clone();
+        }
         fill(&mut interface["protocolVersion"], self.protocol_version.as_str());
         interface
     }

@@ -49,6 +49,12 @@ pub fn parse(field: &str, text: &[u8]) -> Result<Value, SpecError> {
         .map_err(|error| SpecError::invalid(field, format_args!("it is no JSON: {error}")))
 }
 
+/// JSON without a dollar sign, so that nothing in it reads as a reference to a secret.
+pub(crate) fn stored(value: &impl serde::Serialize) -> String {
+    let text = serde_json::to_string(value).unwrap_or_default();
+    text.replace('$', "\\u0024")
+}
+
 /// The text of a value; empty for any other type.
 pub fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()

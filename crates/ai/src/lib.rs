@@ -6,8 +6,11 @@
 //!
 //! For a write, `mcp` or `agent` checks the specification, and [`release::NewVersion`] turns it into configurations. For a
 //! read, [`definition::Definition`] parses a stored version once, and adds the current endpoints to each response.
+//!
+//! Prompts and skills are in [`artifact`]. They have a stored form of their own.
 
 pub mod agent;
+pub mod artifact;
 pub mod definition;
 pub mod endpoints;
 mod error;

@@ -82,6 +82,10 @@ pub(crate) const CARD: Shape = Object(&[
     ("securitySchemes", Map(&OPAQUE)),
     ("security", List(&Map(&List(&Text)))),
 ]);
+pub(crate) const VARIABLES: Shape = List(&Object(&[
+    ("name", Required(&Text)),
+    ("defaultValue description", Text),
+]));
 pub(crate) const MANIFEST: Shape = Object(&[
     ("name", Required(&Text)),
     ("latestPublishedVersion", Text),

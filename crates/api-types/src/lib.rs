@@ -5,6 +5,7 @@
 
 pub mod administration;
 pub mod ai;
+pub mod artifacts;
 pub mod bridge;
 mod cold_sort;
 pub mod configurations;

@@ -7,6 +7,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, Subcommand};
 use rollcall_settings::secret_slips;
 
 use crate::ai::AiArguments;
+use crate::artifacts::{PromptsArguments, SkillsArguments};
 use crate::cluster::{access_log, members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
@@ -24,7 +25,7 @@ Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 t
        rollcall COMMAND      asks the node on this machine, or --node URL, or that of a login
 
 What is registered      status, services, instances, subscribers, clients, overrides, dns
-AI registry             mcp, agents
+AI registry             mcp, agents, prompts, skills
 What has happened       why, events, watch, webhooks, dismiss
 Steer traffic           disable, enable, quarantine, weight, fallbacks, sites
 Register a program      register, deregister
@@ -76,6 +77,10 @@ pub(crate) enum Action {
     Mcp(AiArguments),
     /// Lists, shows or removes A2A agents
     Agents(AiArguments),
+    /// Lists, shows, publishes, labels or removes prompts
+    Prompts(PromptsArguments),
+    /// Lists, shows, labels or removes skills
+    Skills(SkillsArguments),
     Webhooks(webhooks::Webhooks),
     #[command(subcommand)]
     Bridge(crate::bridge::BridgeAction),

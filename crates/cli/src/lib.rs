@@ -14,6 +14,7 @@
 
 mod ai;
 mod arguments;
+mod artifacts;
 mod backup;
 mod bridge;
 mod cluster;

@@ -23,8 +23,8 @@ use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::output::complain;
 use crate::{
-    ai, backup, completion, config, demo, groups, health, login, migrate, register, restore, settings, sites,
-    store, users, verify, webhooks,
+    ai, artifacts, backup, completion, config, demo, groups, health, login, migrate, register, restore,
+    settings, sites, store, users, verify, webhooks,
 };
 
 /// Runs a command line, whose first argument is the name of the program.
@@ -164,6 +164,8 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Bridge(it) => crate::bridge::run(&call()?, it).await,
         Action::Mcp(it) => ai::run(&call()?, AiKind::Mcp, it).await,
         Action::Agents(it) => ai::run(&call()?, AiKind::Agent, it).await,
+        Action::Prompts(it) => artifacts::prompts(&call()?, it).await,
+        Action::Skills(it) => artifacts::skills(&call()?, it).await,
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(ConfigAction::Apply(it)) if it.check => config::apply::check(&it),

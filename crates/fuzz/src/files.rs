@@ -5,6 +5,7 @@ use rollcall_api::http::request::multipart;
 use rollcall_app::configs::import_zip;
 use rollcall_domain::backup::whole_file::Check;
 use rollcall_domain::configs::syntax;
+use rollcall_domain::import::archive::skill::Skill;
 use rollcall_domain::import::dump::Survey;
 
 pub(crate) const ZIP_FILES: &[&[u8]] = &[
@@ -16,6 +17,14 @@ pub(crate) const ZIP_FILES: &[&[u8]] = &[
 pub(crate) fn zip_file(input: &[u8]) {
     let read = import_zip::read(&Bytes::copy_from_slice(input), 1_000, 10_000);
     assert!(read.is_ok() || !ZIP_FILES.contains(&input));
+}
+
+pub(crate) const SKILLS: &[&[u8]] = &[include_bytes!("samples/skill.zip")];
+
+/// The upload of a skill.
+pub(crate) fn skill_file(input: &[u8]) {
+    let packed = Skill::read(input).and_then(|skill| skill.pack());
+    assert!(packed.is_ok() || !SKILLS.contains(&input));
 }
 
 pub(crate) const DUMPS: &[&[u8]] = &[

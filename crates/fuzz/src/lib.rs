@@ -55,6 +55,7 @@ pub const ENTRIES: &[(&str, Entry, &[&[u8]])] = &[
     ("token", rights::token, rights::TOKENS),
     ("permission", rights::permission, rights::PERMISSIONS),
     ("zip_file", files::zip_file, files::ZIP_FILES),
+    ("skill_file", files::skill_file, files::SKILLS),
     ("sql_dump", files::sql_dump, files::DUMPS),
     ("multipart_form", files::multipart_form, files::FORMS),
     ("backup_file", files::backup_file, files::BACKUPS),
@@ -88,6 +89,7 @@ const TYPES: &[&str] = &[
     "ReleaseAgentCardRequest",
     "AgentEndpointRequest",
     "BatchAgentEndpointRequest",
+    "QueryPromptRequest",
 ];
 
 const PAYLOADS: &[&[u8]] = &[b"\x12\x17\x1a\x10ServerCheckRequest\x42\x05\x12\x03127\x1a\x04\x12\x02{}"];

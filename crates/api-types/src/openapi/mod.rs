@@ -17,13 +17,14 @@ use crate::{
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 14] = [
+const AREAS: [(&str, &[Declaration]); 15] = [
     ("naming", naming::ENDPOINTS),
     ("fallbacks", fallbacks::ENDPOINTS),
     ("sites", sites::ENDPOINTS),
     ("sites", site_polls::ENDPOINTS),
     ("sites", drains::ENDPOINTS),
     ("ai", ai::ENDPOINTS),
+    ("artifacts", crate::artifacts::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
     ("administration", administration::ENDPOINTS),

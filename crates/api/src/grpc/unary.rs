@@ -24,6 +24,7 @@ use rollcall_wire::pb::Payload;
 
 use crate::grpc::credentials;
 use crate::grpc::handler::ai::endpoint::{AgentEndpointRequest, McpServerEndpointRequest};
+use crate::grpc::handler::ai::prompt::QueryPromptRequest;
 use crate::grpc::handler::ai::query::{QueryAgentCardRequest, QueryMcpServerRequest};
 use crate::grpc::handler::ai::release::{ReleaseAgentCardRequest, ReleaseMcpServerRequest};
 use crate::grpc::handler::batch_instance::BatchInstanceRequest;
@@ -41,8 +42,9 @@ use crate::grpc::handler::subscribe::SubscribeServiceRequest;
 use crate::grpc::handler::{Answer, Context, Reply, Request, server_check};
 use crate::grpc::message::Message;
 use crate::grpc::request_metrics::GrpcCalls;
+use crate::grpc::request_names::{PROMPT_QUERY, RequestNames};
 use crate::request_source;
-use crate::status_codes::{GrpcFailure, left_out, text_in_v3};
+use crate::status_codes::{GrpcFailure, text_in_v3};
 
 /// The error code of a request that is itself at fault, so that repeating it is of no use.
 const INVALID_REQUEST: i32 = 400;
@@ -76,19 +78,20 @@ impl Unary {
     /// Answers a request from `transport`.
     pub async fn answer_to(&self, transport: &Transport, payload: &Payload) -> Message {
         let request_type = RequestType::of(payload::type_name(payload));
+        let names = RequestNames::of(request_type, payload::type_name(payload));
         let began = self.exec.clock().fine();
-        let record = RequestRecord::new(request_source::of_grpc(transport), "", request_type.name());
+        let record = RequestRecord::new(request_source::of_grpc(transport), "", names.request);
         let mut observed = Observation::begin(&self.app, record, began);
         let answer = self
             .answer(transport, request_type, payload, &mut observed.record)
             .await;
         let ended = self.exec.clock().fine();
         let error_code = answer.as_ref().err().map_or(0, |failure| failure.error_code);
-        self.calls.record(request_type, error_code, began, ended);
+        self.calls.record_named(names, error_code, began, ended);
         observed.record.error = answer.is_err().then_some(error_code);
         observed.responded(200, ended);
         match answer {
-            Ok(body) => Message::answer(request_type.answer_type(), body),
+            Ok(body) => Message::answer(names.response, body),
             Err(mut failure) => {
                 if let Some(denial) = failure.denial {
                     Box::pin(self.note_denial(transport, &observed.record, denial)).await;
@@ -111,10 +114,8 @@ impl Unary {
                     self.exec.node().limits().refuse(limit);
                 }
                 let mut message = Message::failure(request_type, &failure);
-                if failure.is_typed
-                    && let Some(name) = left_out::response_type(payload::type_name(payload))
-                {
-                    message.type_name = name;
+                if failure.is_typed {
+                    message.type_name = names.response;
                 }
                 message
             }
@@ -175,6 +176,7 @@ impl Unary {
             RequestType::AgentQuery => serve!(QueryAgentCardRequest),
             RequestType::AgentRelease => serve!(ReleaseAgentCardRequest),
             RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => serve!(AgentEndpointRequest),
+            RequestType::Unknown if payload::type_name(payload) == PROMPT_QUERY => serve!(QueryPromptRequest),
             RequestType::Unknown => {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::no_handler(payload::type_name(payload)))

@@ -27,6 +27,8 @@ const SECRET: &[&str] = &[
     "toolSpecification",
     "resourceSpecification",
     "agentCard",
+    "template",
+    "variables",
 ];
 
 /// True for every change, except registrations, removals and beats of ephemeral instances.

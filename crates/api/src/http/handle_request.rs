@@ -21,7 +21,7 @@ use rollcall_wire::api_version::Api;
 use crate::http::app::{Entrance, HttpApp};
 use crate::http::auth::login;
 use crate::http::naming::udp_poll;
-use crate::http::reply::{self, AcceptedForm, Reply};
+use crate::http::reply::{self, AcceptedForm, Reply, Routine};
 use crate::http::request::body::RequestBody;
 use crate::http::request::client_address::{self, Caller};
 use crate::http::request::credentials::{self, Passwords};
@@ -122,15 +122,21 @@ impl HttpApp {
         };
         let Some(operation) = route.operation(method) else {
             let method = parts.method.as_str();
-            let response =
-                reply::method_not_allowed(&route.methods(), method, route.api, accepted, path, now());
+            let response = self
+                .not_implemented(path, accepted)
+                .filter(|_| !path.contains("/ai/mcp"))
+                .unwrap_or_else(|| {
+                    reply::method_not_allowed(&route.methods(), method, route.api, accepted, path, now())
+                });
             return (Some(route.path), response);
         };
         record.route = route.path;
         let response = match self.handle(route, operation, &in_path, parts, body, record).await {
             Ok(success) => {
-                if let Reply::Failed(code, _) = &success {
-                    record.error = Some(code.cast_signed());
+                match &success {
+                    Reply::Failed(code, _) => record.error = Some(code.cast_signed()),
+                    Reply::Whole(whole) => record.is_routine = whole.extensions().get::<Routine>().is_some(),
+                    _ => {}
                 }
                 reply::success(success, accepted)
             }
@@ -175,6 +181,19 @@ impl HttpApp {
         reply::failure(failure, api, AcceptedForm::Plain, path, self.exec().now().wall)
     }
 
+    /// The answer for a call of a feature that this server leaves out.
+    fn not_implemented(&self, path: &str, accepted: AcceptedForm) -> Option<Response<Body>> {
+        let text = left_out::message(path).filter(|_| path.contains("/v3/"))?;
+        let failure = HttpFailure::text(StatusCode::NOT_IMPLEMENTED, text);
+        Some(reply::failure(
+            failure,
+            Api::V3,
+            accepted,
+            path,
+            self.exec().now().wall,
+        ))
+    }
+
     /// The answer for a path that does not exist. `below` is the part below the context path.
     fn no_such_path(
         &self,
@@ -184,9 +203,8 @@ impl HttpApp {
         accepted: AcceptedForm,
     ) -> Response<Body> {
         let now = self.exec().now().wall;
-        if let Some(text) = left_out::message(path).filter(|_| path.contains("/v3/")) {
-            let failure = HttpFailure::text(StatusCode::NOT_IMPLEMENTED, text);
-            return reply::failure(failure, Api::V3, accepted, path, now);
+        if let Some(response) = self.not_implemented(path, accepted) {
+            return response;
         }
         let text = match below {
             Some(below) if Api::of(below) == Api::V3 => format!("No endpoint {method} {path}."),

@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `naming/` | instances, services, clients, switches |
 //! | `configs/` | configurations of applications |
+//! | `ai/` | MCP servers, agents, prompts and skills |
 //! | `namespace/` | namespaces |
 //! | `auth/` | logins, users, roles and permissions |
 //! | `cluster/` | members, connections, health, metrics and log levels |

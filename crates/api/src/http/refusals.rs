@@ -3,8 +3,11 @@
 use std::net::IpAddr;
 
 use http::HeaderMap;
+use rollcall_ai::AiKind;
+use rollcall_ai::layout::endpoint_group;
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::events::refusals::Refused;
+use rollcall_node::Subject;
 use rollcall_node::rights::{Denial, Identity};
 
 use crate::http::app::HttpApp;
@@ -32,9 +35,17 @@ pub(super) fn note(
     }
     let refused = Refused {
         verb: operation.verb.verb(app, Some(params)),
-        subject: operation.subject.subject(params),
+        subject: match operation.subject.subject(params) {
+            // A refused endpoint may have no service at all. `why` finds it by the plain name.
+            Subject::AiResource { namespace, name } => Subject::Service {
+                namespace,
+                group: endpoint_group(AiKind::Mcp),
+                name,
+            },
+            subject => subject,
+        },
         address: params
-            .get("ip")
+            .first(&["ip", "address"])
             .zip(params.get("port").and_then(|port| port.parse().ok())),
         identity,
         from,

@@ -11,6 +11,7 @@
 
 mod administration;
 mod ai;
+mod artifacts;
 mod bridge;
 mod configurations;
 mod cookie;

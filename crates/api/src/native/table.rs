@@ -16,6 +16,7 @@ static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
         sites::rows(),
         site_polls::rows(),
         ai::rows(),
+        super::artifacts::rows(),
         events::rows(),
         configurations::rows(),
         review::rows(),

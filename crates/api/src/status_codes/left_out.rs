@@ -9,8 +9,11 @@ struct Feature {
     alternative: Option<&'static str>,
 }
 
+/// The paths below that of MCP servers.
+pub(crate) const MCP_DRAFTS: &str = "/ai/mcp/";
+
 /// The first match counts.
-const FEATURES: [Feature; 6] = [
+const FEATURES: [Feature; 8] = [
     Feature {
         type_word: Some("LockOperation"),
         path_part: "/lock",
@@ -20,13 +23,25 @@ const FEATURES: [Feature; 6] = [
     Feature {
         type_word: Some("Prompt"),
         path_part: "/ai/prompt",
-        name: "prompts",
-        alternative: None,
+        name: "drafts, reviews and console calls for prompts",
+        alternative: Some("POST /v3/admin/ai/prompt, or `rollcall prompts`"),
     },
     Feature {
         type_word: Some("Skill"),
         path_part: "/ai/skill",
-        name: "skills",
+        name: "JSON form, batch uploads and console calls for skills",
+        alternative: Some("POST /v3/admin/ai/skills/upload with one zip file"),
+    },
+    Feature {
+        type_word: None,
+        path_part: MCP_DRAFTS,
+        name: "drafts and reviews of MCP servers",
+        alternative: Some("a release without a draft"),
+    },
+    Feature {
+        type_word: None,
+        path_part: "/ai/pipeline",
+        name: "review pipelines",
         alternative: None,
     },
     Feature {
@@ -66,14 +81,4 @@ pub(crate) fn message(call: &str) -> Option<String> {
         feature.name,
         advice.unwrap_or_default()
     ))
-}
-
-/// The response type in which such a request is refused. After an `ErrorResponse` the Java SDK gives up the connection, and
-/// with it the calls for other features.
-pub(crate) fn response_type(request_type: &str) -> Option<&'static str> {
-    match request_type {
-        "LockOperationRequest" => Some("LockOperationResponse"),
-        "QueryPromptRequest" => Some("QueryPromptResponse"),
-        _ => None,
-    }
 }

@@ -1,7 +1,8 @@
-//! The answers for errors about MCP servers and agents. Over gRPC, the HTTP status is the error code.
+//! The answers for errors about MCP servers, agents, prompts and skills. Over gRPC, the HTTP status is the error code.
 
 use http::StatusCode;
 use rollcall_ai::{AiKind, SpecError};
+use rollcall_app::ai::artifacts::ArtifactError;
 use rollcall_app::ai::error::AiError;
 
 use super::{Code, GrpcFailure, HttpFailure};
@@ -28,20 +29,39 @@ impl From<AiError> for HttpFailure {
     }
 }
 
+impl From<ArtifactError> for HttpFailure {
+    fn from(error: ArtifactError) -> Self {
+        let (status, code) = match &error {
+            ArtifactError::Spec(error) => return error.clone().into(),
+            ArtifactError::Configuration(refusal) => return refusal.into(),
+            ArtifactError::Node(error) => return error.into(),
+            ArtifactError::NotFound(..) => (StatusCode::NOT_FOUND, Code::NOT_FOUND),
+            ArtifactError::Conflict(..) => (StatusCode::CONFLICT, Code::CONFLICT),
+            ArtifactError::Ruled(_) => (StatusCode::FORBIDDEN, Code::DENIED),
+            // Never 404: clients would drop what they have.
+            _ => (StatusCode::SERVICE_UNAVAILABLE, Code::SERVER),
+        };
+        Self::text(status, error.to_string()).with(code)
+    }
+}
+
+fn over_grpc(failure: HttpFailure) -> GrpcFailure {
+    GrpcFailure {
+        uncounted: failure.uncounted,
+        denial: failure.denial,
+        ..GrpcFailure::error(500, failure.status.as_u16().into(), failure.text.trim_end()).typed()
+    }
+}
+
 impl From<AiError> for GrpcFailure {
     fn from(error: AiError) -> Self {
-        let HttpFailure {
-            status,
-            text,
-            uncounted,
-            denial,
-            ..
-        } = error.into();
-        GrpcFailure {
-            uncounted,
-            denial,
-            ..Self::error(500, status.as_u16().into(), text.trim_end()).typed()
-        }
+        over_grpc(error.into())
+    }
+}
+
+impl From<ArtifactError> for GrpcFailure {
+    fn from(error: ArtifactError) -> Self {
+        over_grpc(error.into())
     }
 }
 

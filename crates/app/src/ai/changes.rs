@@ -82,14 +82,27 @@ async fn to_the_end(
         .map_err(|error| rollcall_node::NodeError::NotStored(error.to_string()))?
 }
 
-async fn retrying<F: Future<Output = Result<String, AiError>>>(
+/// An error of one attempt of a change.
+pub(super) trait AttemptError: From<Refusal> {
+    /// True when a concurrent change has won.
+    fn is_conflict(&self) -> bool;
+}
+
+impl AttemptError for AiError {
+    fn is_conflict(&self) -> bool {
+        matches!(self, AiError::Configuration(Refusal::Conflict))
+    }
+}
+
+/// Makes attempts on the present state of the store, until none meets a concurrent change.
+pub(super) async fn retrying<E: AttemptError, F: Future<Output = Result<String, E>>>(
     app: &Application,
     attempt: impl Fn() -> F,
-) -> Result<String, AiError> {
+) -> Result<String, E> {
     for _ in 0..ATTEMPTS {
         app.configurations().catch_up().await?;
         match attempt().await {
-            Err(AiError::Configuration(Refusal::Conflict)) => app.ai().count_conflict(),
+            Err(error) if error.is_conflict() => app.ai().count_conflict(),
             done => return done,
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rollcall_ai::AiKind;
 use rollcall_ai::layout::{endpoint_group, is_own_service};
-use rollcall_core::{RowKey, ServiceKey};
+use rollcall_core::{Instance, Metadata, RowKey, ServiceKey};
 use rollcall_node::NodeError;
 use rollcall_node::rights::{Access, Denial};
 
@@ -26,6 +26,15 @@ pub(super) fn check_right(
     may.then_some(()).ok_or(Denial::NoRight.into())
 }
 
+/// The instance for an endpoint of an MCP server.
+pub fn instance(wanted: &AiSelector, address: &str, port: i64) -> Result<Instance, AiError> {
+    let mut instance = rollcall_ai::endpoints::instance("endpoint", address, port)?;
+    if !wanted.version.is_empty() {
+        instance.metadata = Metadata::from_pairs([("_mcp_server_version".into(), wanted.version.clone())]);
+    }
+    Ok(instance)
+}
+
 /// The service for a new endpoint.
 pub async fn target(app: &Application, sender: &Sender, wanted: &AiSelector) -> Result<ServiceKey, AiError> {
     let (entry, prepared) = queries::find(app, sender, wanted).await?;
@@ -37,7 +46,7 @@ pub async fn target(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
     Ok(service.clone())
 }
 
-/// The services of any version, also a removed one, in which a connection has registered this address. SDKs name no
+/// The services of any version, also a removed one, in which a client has registered this address. SDKs name no
 /// version when they deregister.
 pub async fn holding(
     app: &Application,
@@ -67,7 +76,7 @@ pub async fn holding(
         services.extend(versions.into_iter().filter_map(|one| one.target));
     }
     services.retain(|service| {
-        !registry.holders(service, row).is_empty()
+        (!registry.holders(service, row).is_empty() || registry.has_beats(service, row))
             && check_right(sender, Access::Write, service, namespace, name).is_ok()
     });
     Ok(services)

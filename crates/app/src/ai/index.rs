@@ -1,13 +1,10 @@
 //! Finds manifests by name, and caches prepared versions. Both follow from the configurations, and are made on first use.
 
 use std::collections::HashMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::RwLock;
-use quick_cache::Weighter;
-use quick_cache::sync::Cache;
 use rollcall_ai::definition::{Definition, References};
 use rollcall_ai::layout::{Location, manifest_group};
 use rollcall_ai::manifest::Manifest;
@@ -16,22 +13,25 @@ use rollcall_api_types::ColdSort;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_platform::metrics::{Sources, counters};
+use rollcall_platform::work_limit::WorkLimit;
 use smol_str::SmolStr;
 use tracing::warn;
 
+use super::cache::{self, AiCache, Cached};
 use super::error::AiError;
 use crate::configs::group_watch::GroupWatch;
 use crate::configs::{Configurations, Refusal};
-use crate::support::weighted_cache::weighted_cache;
 
-/// Memory for prepared versions, in bytes.
-const CACHE_BYTES: u64 = 64 << 20;
+pub use super::cache::Prepared;
+
+/// Number of uploads of skills that are unpacked at a time. Each may take 40 MiB.
+const UPLOADS: u32 = 2;
 
 counters! {
     struct Counts {
         /// Stored manifests of MCP servers and agents that did not parse
         unreadable = "rollcall_ai_manifests_unreadable",
-        /// Changes of MCP servers and agents that met a concurrent change. Each is tried up to 32 times
+        /// Changes of MCP servers, agents, prompts and skills that met a concurrent change. Each is tried up to 32 times
         conflicts = "rollcall_ai_write_conflicts",
     }
 }
@@ -69,23 +69,6 @@ impl Catalog {
     }
 }
 
-/// A version, with the revisions of the configurations from which it was made.
-#[derive(Debug)]
-pub struct Prepared {
-    /// The version.
-    pub definition: Definition,
-    pub(super) parts: Vec<(ConfigurationKey, u64)>,
-}
-
-#[derive(Clone)]
-struct ByLength;
-
-impl<K> Weighter<K, Arc<Prepared>> for ByLength {
-    fn weight(&self, _: &K, prepared: &Arc<Prepared>) -> u64 {
-        (2 * prepared.definition.head.len() + 64 * prepared.definition.tools.len() + 1024) as u64
-    }
-}
-
 /// The index.
 pub struct AiIndex {
     configurations: Arc<Configurations>,
@@ -93,8 +76,8 @@ pub struct AiIndex {
     catalogs: RwLock<HashMap<(AiKind, SmolStr), Arc<Catalog>>>,
     /// Lets the queries after a change share one scan.
     scanning: tokio::sync::Mutex<()>,
-    /// By the revision of the manifest, and the version as asked for.
-    prepared: Cache<(u64, SmolStr), Arc<Prepared>, ByLength>,
+    pub(super) cache: AiCache,
+    pub(super) uploads: Arc<WorkLimit>,
     counts: Arc<Counts>,
 }
 
@@ -102,13 +85,20 @@ impl AiIndex {
     pub(crate) fn new(configurations: Arc<Configurations>, sources: &Sources) -> Self {
         let counts = Arc::new(Counts::default());
         let counted = counts.clone();
-        sources.add(move |_, out| counted.metrics(out));
+        let uploads = Arc::new(WorkLimit::new(UPLOADS));
+        let queue = uploads.clone();
+        sources.add(move |_, out| {
+            counted.metrics(out);
+            let help = "Uploads of skills that wait while two are unpacked. Beyond 32 they get 503";
+            out.gauge("rollcall_ai_uploads_waiting", help, queue.n_waiting());
+        });
         AiIndex {
             manifests: configurations.watch_groups([AiKind::Mcp, AiKind::Agent].map(manifest_group)),
             configurations,
             catalogs: RwLock::default(),
             scanning: tokio::sync::Mutex::default(),
-            prepared: weighted_cache(128, CACHE_BYTES, ByLength),
+            cache: cache::new(),
+            uploads,
             counts,
         }
     }
@@ -140,32 +130,19 @@ impl AiIndex {
 
     async fn scan(&self, kind: AiKind, namespace: &str, former: &Catalog) -> Result<Catalog, Refusal> {
         let generation = self.manifests.generation();
-        let (start, mut stored) = (
-            ConfigurationKey::new(namespace, manifest_group(kind), ""),
-            Vec::new(),
-        );
-        self.configurations
+        let mut stored = self
+            .configurations
             .table()
-            .scan_after(Some(namespace), Some(&start), |key, releases| {
-                if key.group() != start.group() {
-                    return ControlFlow::Break(());
-                }
-                stored.extend(
-                    releases
-                        .formal()
-                        .map(|release| (release.id, release.version, key.clone())),
-                );
-                ControlFlow::Continue(())
-            });
-        stored.sort_unstable();
+            .in_group(Some(namespace), manifest_group(kind));
+        stored.cold_sort_by_key(|(_, release)| release.id);
         let former: HashMap<_, _> = former
             .entries
             .iter()
             .map(|entry| (entry.revision, entry))
             .collect();
         let mut entries = Vec::with_capacity(stored.len());
-        for (_, revision, key) in stored {
-            match former.get(&revision) {
+        for (key, release) in stored {
+            match former.get(&release.version) {
                 Some(entry) => entries.push(Arc::clone(entry)),
                 None => entries.extend(self.read_entry(kind, &key).await?.map(Arc::new)),
             }
@@ -236,15 +213,13 @@ impl AiIndex {
         let is_current = |(key, revision): &(ConfigurationKey, u64)| {
             self.release(key).is_some_and(|now| now.version == *revision)
         };
-        if let Some(prepared) = self
-            .prepared
-            .get(&key)
-            .filter(|prepared| prepared.parts.iter().all(is_current))
+        if let Some(Cached::Version(prepared)) = self.cache.get(&key)
+            && prepared.parts.iter().all(is_current)
         {
             return Ok(prepared);
         }
         let prepared = Arc::new(Box::pin(self.prepare(entry, version)).await?);
-        self.prepared.insert(key, prepared.clone());
+        self.cache.insert(key, Cached::Version(prepared.clone()));
         Ok(prepared)
     }
 

@@ -1,5 +1,7 @@
-//! MCP servers and A2A agents, on top of configurations and instances. `rollcall_ai` has their stored form.
+//! MCP servers, A2A agents, prompts and skills, on top of configurations and instances. `rollcall_ai` has their stored form.
 
+pub mod artifacts;
+mod cache;
 pub mod changes;
 pub mod endpoints;
 pub mod error;

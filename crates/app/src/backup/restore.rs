@@ -11,6 +11,7 @@ use rollcall_domain::configs::draft::{self, store_key, table_key};
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_node::NodeError;
 
+use crate::ai::artifacts::backup as artifacts;
 use crate::application::Application;
 use crate::backup::accounts::AccountRestore;
 use crate::configs::Refusal;
@@ -92,6 +93,7 @@ impl Restore<'_> {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
                 administration::restorable(item)?;
             }
+            Known::Configuration(draft) if artifacts::is_part(draft) => artifacts::check(self.0, draft)?,
             Known::Configuration(draft) => {
                 self.0
                     .configurations()
@@ -138,9 +140,10 @@ impl Restore<'_> {
             .into_iter()
             .partition(|item| self.is_administrator(item) || matches!(item, Known::Secret(_)));
         // These refer to the versions that their configurations get.
-        let (last, rest) = rest
-            .into_iter()
-            .partition(|item| matches!(item, Known::Proposal(_) | Known::Rollout(_)));
+        let (last, rest) = rest.into_iter().partition(|item| match item {
+            Known::Configuration(draft) => artifacts::is_manifest(draft),
+            _ => matches!(item, Known::Proposal(_) | Known::Rollout(_)),
+        });
         for items in [first, rest, last] {
             stream::iter(items.into_iter().map(Ok))
                 .try_for_each_concurrent(WRITES, |item| self.write(item, accounts))
@@ -170,6 +173,9 @@ impl Restore<'_> {
             }
             Known::Webhook(item) => {
                 administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
+            }
+            Known::Configuration(draft) if artifacts::is_part(&draft) => {
+                artifacts::restore(self.0, *draft).await?
             }
             Known::Configuration(draft) => self.0.configurations().restore(*draft, exec).await?,
             Known::Baseline(key, baseline, owner) => {

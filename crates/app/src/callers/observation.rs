@@ -68,7 +68,7 @@ impl Drop for Observation<'_> {
         let (status, now) = self
             .response
             .unwrap_or_else(|| (ABANDONED, self.app.executor().clock().fine()));
-        if status >= 400 {
+        if status >= 400 && !self.record.is_routine {
             self.record.error = Some(status);
         }
         if self.record.error == Some(403) && self.record.reads_configurations() {

@@ -45,6 +45,8 @@ pub struct RequestRecord<'a> {
     pub route: &'static str,
     /// The HTTP status or the error code of Nacos, if the request has failed.
     pub error: Option<i32>,
+    /// True when the status of an error is how the protocol goes on, so that the request has not failed.
+    pub is_routine: bool,
     pub(super) method: &'static str,
     pub(super) identity: Identity,
     pub(super) subject: PackedSubject,
@@ -60,6 +62,7 @@ impl<'a> RequestRecord<'a> {
             source,
             route,
             error: None,
+            is_routine: false,
             method,
             identity: Identity::default(),
             subject: PackedSubject::default(),

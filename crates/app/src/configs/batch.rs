@@ -54,7 +54,7 @@ impl Configurations {
                         condition,
                         ..Draft::formal(&key, text, attributes, writer.clone())
                     };
-                    Action::Publish(Box::new(draft.check(&self.table, limits)?))
+                    Action::Publish(Box::new(draft.check_stored(&self.table, limits)?))
                 }
                 None => Action::Remove(store_key(&key), Which::Formal),
             };

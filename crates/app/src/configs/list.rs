@@ -324,7 +324,9 @@ fn still_removed(
     n_by_line: &mut usize,
 ) -> Result<Option<ConfigurationSummary>, RowsError> {
     let key = ConfigurationKey::new(&removal.key.namespace, &removal.key.group, &removal.key.data_id);
-    let is_wanted = filter.sender.scope.shows(&key) && filter.picks(&key, &removal.release, false);
+    let is_wanted = !removal.key.is_reserved()
+        && filter.sender.scope.shows(&key)
+        && filter.picks(&key, &removal.release, false);
     if !is_wanted || table.releases(&key).formal().is_some() {
         return Ok(None);
     }

@@ -58,6 +58,8 @@ use rollcall_domain::import::archive::ExportTail;
 use rollcall_platform::files::new_file::NewFile;
 use serde_json::Value;
 
+pub(crate) use self::publish::read_file;
+
 use self::arguments::{ConfigAction, Export, Import, Several};
 use self::server::{Name, Server, parameters};
 use self::take_over::Source;

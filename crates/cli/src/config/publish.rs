@@ -249,7 +249,7 @@ pub(super) async fn remove(
 }
 
 /// The text in a file, or of standard input.
-pub(super) fn read_file(file: &str) -> Result<String, CommandError> {
+pub(crate) fn read_file(file: &str) -> Result<String, CommandError> {
     let mut bytes = Vec::new();
     let read = match file {
         STANDARD_INPUT => io::stdin().read_to_end(&mut bytes),

@@ -104,6 +104,8 @@ pub fn broken_rule(refusal: &Refusal) -> String {
         _ => "the namespace id",
     };
     match refusal {
+        // A reserved group, with the commands to use.
+        Refusal::Blank { name, value } if !value.trim().is_empty() => format!("{} {value}", subject(*name)),
         Refusal::Name(violation @ Violation::IllegalCharacter { param }) => {
             let allowed = violation.allowed_characters().unwrap_or_default();
             let signs = allowed.trim_start_matches("A-Z a-z 0-9 ");

@@ -42,6 +42,10 @@ pub enum Reply {
     Whole(Response<Body>),
 }
 
+/// Marks a [`Reply::Whole`] whose status of an error is how its protocol goes on. No count has it as a failure of the caller.
+#[derive(Clone, Copy)]
+pub(crate) struct Routine;
+
 impl Reply {
     /// The usual reply to a write.
     pub fn done(api: Api) -> Self {
@@ -193,7 +197,13 @@ pub fn failure(
     let is_result = api != Api::V1;
     let (content_type, body) = match (form, accepted) {
         (HttpForm::Text | HttpForm::Caused | HttpForm::State, _) if is_result => {
-            (Some(JSON), result(code, code.message, Some(&text)))
+            // The command line of Nacos prints only the message.
+            let has_reason = status == StatusCode::NOT_IMPLEMENTED
+                || ["/ai/prompt", "/ai/skills"]
+                    .iter()
+                    .any(|part| path.contains(part));
+            let message = if has_reason { &text } else { code.message };
+            (Some(JSON), result(code, message, Some(&text)))
         }
         (HttpForm::Message, _) if is_result => (Some(JSON), result(code, &text, None)),
         (HttpForm::Text | HttpForm::Message | HttpForm::Plain, _) => {

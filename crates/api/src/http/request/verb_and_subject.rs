@@ -40,7 +40,7 @@ pub enum SubjectRule {
     Configurations,
     /// Configurations of the namespace to which a clone writes, as this function finds it.
     CloneTarget(fn(&Params) -> Option<&str>),
-    /// The MCP server or agent in the parameter with this name, or else those of the namespace. The handler checks the
+    /// The MCP server, agent, prompt or skill in the parameter with this name, or else those of the namespace. The handler checks the
     /// true name, which may follow from an id or a specification.
     Ai(Option<&'static str>),
     /// The password of the user in `username`.
@@ -55,6 +55,8 @@ pub enum SubjectRule {
 pub const READ: VerbRule = VerbRule::Always(Verb::Read);
 /// Registers or changes something.
 pub const WRITE: VerbRule = VerbRule::Always(Verb::Write);
+/// Shows that a client lives.
+pub(crate) const RENEW: VerbRule = VerbRule::Always(Verb::Renew);
 /// Waits for a change.
 pub const WAIT: VerbRule = VerbRule::Always(Verb::Subscribe);
 /// Deletes something.
@@ -92,7 +94,13 @@ pub const ANY_CONFIGURATIONS: SubjectRule =
 pub const MCP_SERVER: SubjectRule = SubjectRule::Ai(Some("mcpName"));
 /// One agent.
 pub const AGENT: SubjectRule = SubjectRule::Ai(Some("agentName"));
-/// MCP servers or agents of one namespace. The handler must filter them.
+/// One prompt.
+pub(crate) const PROMPT: SubjectRule = SubjectRule::Ai(Some("promptKey"));
+/// One skill, as the admin paths name it.
+pub(crate) const SKILL: SubjectRule = SubjectRule::Ai(Some("skillName"));
+/// One skill, as a download names it.
+pub(crate) const SKILL_BY_NAME: SubjectRule = SubjectRule::Ai(Some("name"));
+/// MCP servers, agents, prompts or skills of one namespace. The handler must filter them.
 pub const AI_RESOURCES: SubjectRule = SubjectRule::Ai(None);
 /// One service.
 pub const SERVICE: SubjectRule = SubjectRule::Service;

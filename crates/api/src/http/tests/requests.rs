@@ -72,9 +72,12 @@ async fn no_call_panics_or_hangs_whatever_it_is_sent() {
                 let path = format!("/nacos{}x?{query}", route.path.replace(['{', '}'], ""));
                 for path in [path.clone(), path.replace("x?", "?")] {
                     let status = send(&app, method, &path, Version::HTTP_11, b"").await.0;
-                    // This node has no store for configurations and users.
-                    let lacks_store =
-                        status == 503 && (route.is_about_configurations() || route.path.contains("/auth/"));
+                    // This node has no store for configurations, prompts, skills and users.
+                    let lacks_store = status == 503
+                        && (route.is_about_configurations()
+                            || ["/auth/", "/ai/prompt", "/ai/skills"]
+                                .iter()
+                                .any(|part| route.path.contains(part)));
                     assert!(
                         (200..=501).contains(&status) || lacks_store,
                         "{method} {path}: {status}"

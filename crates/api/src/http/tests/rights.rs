@@ -86,6 +86,7 @@ fn allowed(method: &str, path: &str, operates: bool) -> Option<&'static str> {
         !operates && DATA.iter().any(|part| path.contains(part)) && !ends(&["/checkers", "/listener/ip"]);
     let is_open = ends(&OPEN) || (ends(&OPEN_BEFORE_V3) && !path.contains("/v3/"));
     Some(match reads {
+        _ if ends(&["/ai/capabilities", "/endpoints/heartbeat"]) => return None,
         _ if path.ends_with("/login") || (reads && is_open) => return None,
         // There is an administrator, and these only say so.
         _ if path.contains("/auth") && path.ends_with("/admin") => return None,

@@ -5,6 +5,7 @@
 
 mod metadata;
 pub mod paths;
+pub mod skill;
 mod tail;
 #[cfg(test)]
 mod tests;

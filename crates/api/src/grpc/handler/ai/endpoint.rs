@@ -1,14 +1,14 @@
 //! `McpServerEndpointRequest`, `AgentEndpointRequest` and its batch form: endpoints are instances of the connection.
 
-use rollcall_ai::agent::endpoint_metadata;
+use rollcall_ai::agent::{endpoint_metadata, with_later_fields};
 use rollcall_ai::endpoints::instance;
 use rollcall_ai::{AiKind, SpecError, layout};
 use rollcall_app::ai::endpoints;
 use rollcall_app::ai::queries::AiSelector;
-use rollcall_core::{Instance, Metadata, RowKey, ServiceKey};
+use rollcall_core::{Instance, RowKey, ServiceKey};
 use rollcall_node::{Subject, Verb};
 use rollcall_wire::document::Document;
-use rollcall_wire::grpc::lenient_json::{Bool, Int, List, Text, object};
+use rollcall_wire::grpc::lenient_json::{self, Bool, Int, List, Text, object};
 use rollcall_wire::json;
 use serde::Deserialize;
 
@@ -73,6 +73,26 @@ object! {
         endpoint ("endpoint"): Option<AgentEndpoint<'a>> = None,
         /// The batch.
         batch ("endpoints"): Option<List<AgentEndpoint<'a>>> = None,
+    }
+}
+
+object! {
+    /// The fields of an endpoint that came with A2A 1.0. The released [`AgentEndpoint`] cannot get them.
+    LaterFields<'a> {
+        /// Tenant.
+        tenant ("tenant"): Text<'a> = Text(None),
+        /// Version of A2A.
+        protocol_version ("protocolVersion"): Text<'a> = Text(None),
+    }
+}
+
+object! {
+    /// Those fields of each endpoint in an [`AgentEndpointRequest`].
+    LaterRequest<'a> {
+        /// The endpoint.
+        endpoint ("endpoint"): Option<LaterFields<'a>> = None,
+        /// The batch.
+        batch ("endpoints"): Option<List<LaterFields<'a>>> = None,
     }
 }
 
@@ -156,11 +176,7 @@ impl<'a> EndpointRequest<'a> for McpServerEndpointRequest<'a> {
             (self.name.as_str(), ""),
             self.version.as_str(),
         )?;
-        let mut instance = instance("endpoint", self.address.as_str(), self.port.0.into())?;
-        if !wanted.version.is_empty() {
-            instance.metadata =
-                Metadata::from_pairs([("_mcp_server_version".into(), wanted.version.clone())]);
-        }
+        let instance = endpoints::instance(&wanted, self.address.as_str(), self.port.0.into())?;
         let registers = registers(&self.operation)?;
         let (app, sender) = (context.app.clone(), context.sender.clone());
         let (connection, metadata_limit) = (context.connection, context.metadata_limit);
@@ -187,19 +203,20 @@ impl<'a> EndpointRequest<'a> for McpServerEndpointRequest<'a> {
 }
 
 impl AgentEndpoint<'_> {
-    fn instance(&self, version: &str) -> Result<Instance, SpecError> {
+    fn instance(&self, version: &str, later: &LaterFields<'_>) -> Result<Instance, SpecError> {
         if self.version.as_str() != version {
             return Err(SpecError::invalid("endpoints", "all must have the same version"));
         }
         let (transport, protocol) = (self.transport.as_str(), self.protocol.as_str());
+        let metadata = endpoint_metadata(
+            transport,
+            protocol,
+            self.has_tls.0,
+            self.path.as_str(),
+            self.query.as_str(),
+        );
         Ok(Instance {
-            metadata: endpoint_metadata(
-                transport,
-                protocol,
-                self.has_tls.0,
-                self.path.as_str(),
-                self.query.as_str(),
-            ),
+            metadata: with_later_fields(&metadata, later.tenant.as_str(), later.protocol_version.as_str()),
             ..instance("endpoint", self.address.as_str(), self.port.0.into())?
         })
     }
@@ -242,20 +259,39 @@ impl<'a> EndpointRequest<'a> for AgentEndpointRequest<'a> {
             name,
             version,
         );
+        let later: LaterRequest<'_> = lenient_json::parse(context.body)?;
+        let later = later
+            .batch
+            .as_ref()
+            .map_or(later.endpoint.as_slice(), |List(all)| all);
+        let both = self.endpoints().iter().zip(later);
+        let mut all = both
+            .map(|(one, later)| one.instance(version, later))
+            .collect::<Result<Vec<_>, _>>()?;
         if self.batch.is_some() && self.verb() == Verb::Write {
-            let all: Result<_, _> = self.endpoints().iter().map(|one| one.instance(version)).collect();
-            let pending = context.register_batch(&service, all?)?;
+            let pending = context.register_batch(&service, all)?;
             return Ok(reply_when_removed(
                 context,
                 pending,
                 done("batchRegisterEndpoint"),
             ));
         }
-        let instance = first.instance(version)?;
-        match registers(&self.operation)? {
-            true => register(context, &service, instance).map(Reply::Body),
-            false => deregister(context, &service, &instance.row_key()),
+        all.truncate(1);
+        let instance = all.pop().ok_or_else(|| SpecError::Missing("endpoint".into()))?;
+        if registers(&self.operation)? {
+            return register(context, &service, instance).map(Reply::Body);
         }
+        // The client forgets all its endpoints of this version, so the rest of a batch must go too.
+        let named = deregister(context, &service, &instance.row_key())?;
+        let rest = reply_when_removed(
+            context,
+            context.register_batch(&service, Vec::new())?,
+            done(DEREGISTER),
+        );
+        Ok(Reply::Later(Box::pin(async move {
+            named.answer().await?;
+            rest.answer().await
+        })))
     }
 }
 

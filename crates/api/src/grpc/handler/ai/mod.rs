@@ -1,6 +1,7 @@
-//! Requests about MCP servers and A2A agents.
+//! Requests about MCP servers, A2A agents and prompts.
 
 pub mod endpoint;
+pub(crate) mod prompt;
 pub mod query;
 pub mod release;
 pub mod specification_name;

@@ -10,10 +10,10 @@ use rollcall_ai::{AiKind, SpecError, json};
 use rollcall_app::ai::changes::{self, ReleaseMode};
 use rollcall_app::ai::error::AiError;
 use rollcall_app::ai::queries::{self, AiSelector};
-use rollcall_core::model::glob;
 use rollcall_domain::audit_entry::Changed;
 use serde_json::{Value, json};
 
+use super::common::{NameFilter, PageItems, given};
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
 use crate::http::reply::Reply;
@@ -40,13 +40,6 @@ handlers! {
         required "agentCard", optional "namespaceId registrationType setAsLatest";
     REMOVE_AGENT: waits remove_agent -> Done, "Removes one version of an agent, or all",
         required "agentName", optional "namespaceId version";
-}
-
-/// Most bytes of manifests on one page, which is in memory as a whole.
-const PAGE_BYTES: usize = 32 << 20;
-
-fn given<'a>(params: &'a Params, name: &str) -> &'a str {
-    params.get(name).unwrap_or_default()
 }
 
 fn document(params: &Params, name: &str) -> Result<Value, SpecError> {
@@ -82,42 +75,24 @@ async fn list_agents(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 }
 
 async fn list(app: &HttpApp, params: &Params, kind: AiKind, name: &str) -> Result<Reply, HttpFailure> {
-    let (app, page, name) = (
+    let (app, page, filter) = (
         app.application(),
         Page::read(params)?,
-        rollcall_core::limits::clipped(name),
+        NameFilter::read(params, name, "accurate")?,
     );
-    let pattern = match given(params, "search").to_ascii_lowercase().as_str() {
-        "" | "accurate" => None,
-        "blur" => Some(format!("*{name}*")),
-        other => return Err(HttpFailure::unfit("search", other, "accurate or blur")),
-    };
-    let matches = |found: &str| match &pattern {
-        Some(pattern) => glob::matches(pattern, found),
-        None => name.is_empty() || name == found,
-    };
-    let mut all = queries::list(app, params.sender(), (kind, params.namespace()), matches).await?;
+    let mut all = queries::list(app, params.sender(), (kind, params.namespace()), |name| {
+        filter.matches(name)
+    })
+    .await?;
     all.retain(|entry| entry.error.is_none());
-    let (mut items, mut n_bytes) = (Vec::new(), 0);
+    let mut items = PageItems::default();
     for entry in page.of(&all) {
-        let item = match app.ai().manifest(entry).await {
-            Err(AiError::NotFound(..) | AiError::Unreadable(..)) => continue, // It has changed in this moment.
-            manifest => manifest?.listed().to_string(),
-        };
-        n_bytes += item.len();
-        if n_bytes > PAGE_BYTES {
-            return Err(HttpFailure::invalid(format!(
-                "the page has more than {PAGE_BYTES} bytes; lower pageSize"
-            )));
+        match app.ai().manifest(entry).await {
+            Err(AiError::NotFound(..) | AiError::Unreadable(..)) => {} // It has changed in this moment.
+            manifest => items.push(&manifest?.listed())?,
         }
-        items.push(item);
     }
-    let (total, number, n_pages) = (all.len(), page.no(), all.len().div_ceil(page.size()));
-    let items = items.join(",");
-    let page = format!(
-        r#"{{"totalCount":{total},"pageNumber":{number},"pagesAvailable":{n_pages},"pageItems":[{items}]}}"#
-    );
-    Ok(Reply::data(params.api(), |out| out.append_shared(page.into())))
+    Ok(items.reply(params, page, all.len()))
 }
 
 async fn get_server(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
@@ -159,7 +134,8 @@ async fn agent_versions(app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
     ))
 }
 
-fn new_server(params: &Params) -> Result<NewVersion, SpecError> {
+/// `needs_endpoint` is false for a server whose endpoints will register themselves.
+pub(super) fn new_server(params: &Params, needs_endpoint: bool) -> Result<NewVersion, SpecError> {
     let [tools, resources] = ATTACHMENTS.map(|attachment| document(params, attachment.parameter));
     let mut server = document(params, "serverSpecification")?;
     if let Some((server, version)) = server.as_object_mut().zip(params.get("version")) {
@@ -169,18 +145,18 @@ fn new_server(params: &Params) -> Result<NewVersion, SpecError> {
         server,
         attachments: [tools?, resources?],
         endpoint: document(params, "endpointSpecification")?,
-        needs_endpoint: true,
+        needs_endpoint,
     };
     sent.check(params.namespace(), given(params, "mcpName"))
 }
 
 async fn create_server(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let id = release(app, params, new_server(params)?, ReleaseMode::Create).await?;
+    let id = release(app, params, new_server(params, true)?, ReleaseMode::Create).await?;
     Ok(Reply::value(params.api(), &id))
 }
 
 async fn update_server(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let mut new = new_server(params)?;
+    let mut new = new_server(params, true)?;
     new.as_latest = params.choice("latest", true)?;
     release(app, params, new, ReleaseMode::Update).await?;
     Ok(Reply::done(params.api()))
@@ -212,7 +188,7 @@ async fn update_agent(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
 }
 
 /// The audit log hides specifications, which may have credentials, so it gets name and version here.
-async fn release(
+pub(super) async fn release(
     app: &HttpApp,
     params: &Params,
     new: NewVersion,

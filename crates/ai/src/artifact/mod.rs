@@ -1,0 +1,16 @@
+//! Prompts and skills: their stored form, and the rules for their versions and labels.
+//!
+//! The skill `pdf` with two versions is three configurations: the [`Manifest`] `pdf` in the group `~skills`, and the contents
+//! `pdf:0.0.1` and `pdf:0.0.2` in `~skill-versions`. A [`Change`] edits the manifest, and the contents to write follow from that.
+
+mod change;
+mod id;
+mod manifest;
+pub mod prompt;
+#[cfg(test)]
+mod tests;
+
+pub use change::{Change, NewContent, Refused};
+pub use id::{ArtifactId, content_group, manifest_group};
+pub use manifest::{LATEST, Manifest, Version, tag_list};
+pub use rollcall_api_types::artifacts::{ArtifactKind, VersionStatus};

@@ -1,0 +1,60 @@
+//! The content of one version of a prompt.
+
+use rollcall_api_types::artifacts::PromptVariable;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::change::NewContent;
+use super::manifest::Version;
+use crate::error::SpecError;
+use crate::json::{parse, required, stored};
+use crate::shape;
+
+/// Largest template with its variables, in bytes.
+const MAX_BYTES: usize = 1 << 20;
+
+/// A template with its variables.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Prompt {
+    /// The text.
+    pub template: String,
+    /// What clients fill in.
+    pub variables: Vec<PromptVariable>,
+}
+
+impl Prompt {
+    /// Reads the stored form, or a result of [`Prompt::for_clients`].
+    pub fn parse(text: &[u8]) -> Result<Self, SpecError> {
+        serde_json::from_slice(text).map_err(|error| SpecError::invalid("prompt", error))
+    }
+
+    /// The JSON that clients get.
+    pub fn for_clients(&self, key: &str, version: &Version) -> String {
+        let Version { version, md5, .. } = version;
+        json!({"promptKey": key, "version": version, "md5": md5, "template": self.template, "variables": self.variables})
+            .to_string()
+    }
+}
+
+/// Checks a prompt, and makes its stored form.
+pub fn content(template: &str, variables: Vec<PromptVariable>) -> Result<NewContent, SpecError> {
+    let mut n_bytes = required("template", template)?.len();
+    for (index, variable) in variables.iter().enumerate() {
+        required(&format!("variables[{index}].name"), &variable.name)?;
+        n_bytes += stored(variable).len();
+    }
+    if n_bytes > MAX_BYTES {
+        let rule = format!("want at most {} MiB, with the variables", MAX_BYTES >> 20);
+        return Err(SpecError::invalid("template", rule));
+    }
+    let template = template.into();
+    Ok(NewContent::new(stored(&Prompt { template, variables })))
+}
+
+/// Reads a JSON array of variables. Clients refuse a whole prompt for one value that is no string.
+pub fn variables(text: &str) -> Result<Vec<PromptVariable>, SpecError> {
+    let mut variables = parse("variables", text.as_bytes())?;
+    shape::VARIABLES.conform("variables", &mut variables)?;
+    serde_json::from_value(variables).map_err(|error| SpecError::invalid("variables", error))
+}

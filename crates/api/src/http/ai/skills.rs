@@ -1,0 +1,226 @@
+//! The paths for skills.
+
+use axum::body::Body;
+use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, ETAG};
+use http::{HeaderName, HeaderValue, Response, StatusCode};
+use rollcall_ai::artifact::{ArtifactId, ArtifactKind, Change, Manifest, Version};
+use rollcall_ai::{SpecError, json};
+use rollcall_app::ai::artifacts::{self, Upload};
+use rollcall_domain::audit_entry::Changed;
+use rollcall_wire::document::Document;
+use serde_json::{Value, json};
+
+use super::artifacts::{change, list, n_online, named, wanted};
+use super::common::given;
+use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
+use crate::http::reply::Reply;
+use crate::http::request::params::Params;
+use crate::status_codes::HttpFailure;
+
+handlers! {
+    DOWNLOAD: waits download -> Text, "Returns a version of a skill as a zip file, or 304 if it has this `md5`",
+        required "name", optional "namespaceId version label md5";
+    LIST: waits list_skills -> Data, "Lists skills", optional "namespaceId skillName search pageNo pageSize";
+    GET: waits get -> Data, "Returns the versions and labels of a skill", required "skillName", optional "namespaceId";
+    REMOVE: waits remove -> Done, "Removes a skill with all versions", required "skillName", optional "namespaceId";
+    UPLOAD: waits upload -> Data, "Makes a draft of the zip file in the multipart field `file`, and returns the name of the skill",
+        optional "namespaceId overwrite targetVersion commitMsg";
+    REMOVE_DRAFT: waits remove_draft -> Done, "Removes the draft of a skill", required "skillName", optional "namespaceId";
+    SUBMIT: waits submit -> Data, "Puts the draft of a skill online, and returns its version",
+        required "skillName", optional "namespaceId version";
+    FORCE_PUBLISH: waits force_publish -> Done, "Puts the draft of a skill online",
+        required "skillName version", optional "namespaceId";
+    PUBLISH: waits publish -> Done, "Confirms that a submitted version of a skill is online",
+        required "skillName version", optional "namespaceId";
+    ONLINE: waits online -> Done, "Puts a version online again, or without `version` a whole skill",
+        required "skillName", optional "namespaceId version scope";
+    OFFLINE: waits offline -> Done, "Takes a version offline, or without `version` a whole skill",
+        required "skillName", optional "namespaceId version scope";
+    SET_LABELS: waits set_labels -> Done, "Replaces all labels of a skill but `latest`",
+        required "skillName labels", optional "namespaceId";
+    SET_TAGS: waits set_tags -> Done, "Sets the tags of a skill", required "skillName", optional "namespaceId bizTags";
+    SET_SCOPE: waits set_scope -> Done, "Notes a skill as PUBLIC or PRIVATE. Only permissions decide who reads it",
+        required "skillName scope", optional "namespaceId";
+}
+
+const NAME: &str = "skillName";
+const MD5: HeaderName = HeaderName::from_static("x-nacos-skill-md5");
+const VERSION: HeaderName = HeaderName::from_static("x-nacos-skill-resolved-version");
+
+fn id_in(params: &Params) -> Result<ArtifactId, HttpFailure> {
+    named(params, ArtifactKind::Skill, NAME)
+}
+
+fn summary(id: &ArtifactId, manifest: &Manifest) -> Value {
+    json!({
+        "namespaceId": id.namespace,
+        "name": id.name,
+        "description": manifest.description,
+        "labels": manifest.labels(),
+        "onlineCnt": n_online(manifest),
+        "enable": !manifest.disabled,
+        "scope": if manifest.public { "PUBLIC" } else { "PRIVATE" },
+        "editingVersion": manifest.draft().map(|it| &it.version),
+        "updateTime": manifest.modified,
+        "bizTags": manifest.tags,
+    })
+}
+
+fn entry(version: &Version) -> Value {
+    json!({
+        "version": version.version,
+        "status": version.status,
+        "author": version.author,
+        "commitMsg": version.note,
+        "description": version.note, // Its name in the admin SDK.
+        "createTime": version.created,
+        "updateTime": version.modified,
+    })
+}
+
+async fn download(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let (id, wanted) = (
+        named(params, ArtifactKind::Skill, "name")?,
+        wanted(params, given(params, "md5")),
+    );
+    let (version, zip) = artifacts::serve(app.application(), params.sender(), &id, wanted).await?;
+    let mut headers = vec![
+        (ETAG, format!("\"{}\"", version.md5)),
+        (MD5, version.md5),
+        (VERSION, version.version),
+    ];
+    let mut response = Response::new(Body::empty());
+    *response.status_mut() = StatusCode::NOT_MODIFIED;
+    if let Some(zip) = zip {
+        let mut body = Document::default();
+        body.append_shared(zip);
+        response = body.into_response(None);
+        headers.extend([
+            (CONTENT_TYPE, "application/zip".into()),
+            (
+                CONTENT_DISPOSITION,
+                format!("attachment;filename={}.zip", id.name),
+            ),
+        ]);
+    }
+    let valid = headers
+        .into_iter()
+        .filter_map(|(name, value)| Some((name, HeaderValue::try_from(value).ok()?)));
+    response.headers_mut().extend(valid);
+    Ok(Reply::Whole(response))
+}
+
+async fn list_skills(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    list(app, params, (ArtifactKind::Skill, NAME), None, summary).await
+}
+
+async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let id = id_in(params)?;
+    let manifest = artifacts::inspect(app.application(), params.sender(), &id).await?;
+    let mut skill = summary(&id, &manifest);
+    skill["versions"] = manifest.versions.iter().rev().map(entry).collect();
+    Ok(Reply::value(params.api(), &skill))
+}
+
+async fn upload(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let mut upload = Upload::default();
+    upload.namespace = params.namespace().into();
+    upload.may_replace = params.choice("overwrite", false)?;
+    upload.version = params.get("targetVersion").map(String::from);
+    upload.note = given(params, "commitMsg").into();
+    let no_file = || SpecError::invalid("file", "want a zip file in this field of a multipart form");
+    upload.file = params.file("file").ok_or_else(no_file)?.clone();
+    let (id, version) = artifacts::upload(app.application(), params.sender(), upload).await?;
+    params.note([Changed {
+        before: Value::Null,
+        after: json!({"name": id.name, "version": version}),
+    }]);
+    Ok(Reply::value(params.api(), &id.name))
+}
+
+async fn write(app: &HttpApp, params: &Params, wanted: Change) -> Result<Reply, HttpFailure> {
+    change(app, params, &id_in(params)?, wanted).await?;
+    Ok(Reply::done(params.api()))
+}
+
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    write(app, params, Change::RemoveAll).await
+}
+
+async fn remove_draft(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    write(app, params, Change::RemoveDraft).await
+}
+
+async fn submit(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let submission = Change::Submit(params.get("version").map(String::from));
+    Ok(Reply::value(
+        params.api(),
+        &change(app, params, &id_in(params)?, submission).await?,
+    ))
+}
+
+async fn force_publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    write(
+        app,
+        params,
+        Change::Submit(Some(params.required("version")?.into())),
+    )
+    .await
+}
+
+/// Clients call this after `submit`, which has published already.
+async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    write(
+        app,
+        params,
+        Change::SetOnline(params.required("version")?.into(), true),
+    )
+    .await
+}
+
+async fn set_online(app: &HttpApp, params: &Params, is_online: bool) -> Result<Reply, HttpFailure> {
+    let wanted = match (
+        &*given(params, "scope").to_ascii_lowercase(),
+        params.required("version"),
+    ) {
+        ("skill", _) | ("", Err(_)) => Change::SetEnabled(is_online),
+        (_, version) => Change::SetOnline(version?.into(), is_online),
+    };
+    write(app, params, wanted).await
+}
+
+async fn online(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    set_online(app, params, true).await
+}
+
+async fn offline(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    set_online(app, params, false).await
+}
+
+async fn set_labels(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let labels = serde_json::from_value(json::parse("labels", params.required("labels")?.as_bytes())?);
+    let labels = labels
+        .map_err(|_| SpecError::invalid("labels", "want an object whose values are versions, as strings"))?;
+    write(app, params, Change::SetLabels(labels)).await
+}
+
+async fn set_tags(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    write(
+        app,
+        params,
+        Change::Describe(None, Some(given(params, "bizTags").into())),
+    )
+    .await
+}
+
+async fn set_scope(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let (id, scope) = (id_in(params)?, params.required("scope")?);
+    let is_public = match scope.to_ascii_uppercase().as_str() {
+        "PUBLIC" => true,
+        "PRIVATE" => false,
+        _ => return Err(HttpFailure::unfit("scope", scope, "PUBLIC or PRIVATE")),
+    };
+    change(app, params, &id, Change::SetPublic(is_public)).await?;
+    Ok(Reply::done(params.api()))
+}
