@@ -201,6 +201,12 @@ def agents(call):
     call("ListAiResources", kind="agent")
     call("GetAiResource", kind="agent", name="planner")
     call("RemoveAiResource", kind="agent", name="planner")
+    version = call("PublishPrompt", {"template": "Hello {{who}}", "variables": [{"name": "who"}]}, name="greeting")
+    call("SetArtifactLabel", version, name="greeting", label="stable")
+    call("ListArtifacts")
+    call("GetArtifact", name="greeting")
+    call("RemoveArtifactLabel", name="greeting", label="stable")
+    call("RemoveArtifact", name="greeting")
 
 
 def run(schema, base):

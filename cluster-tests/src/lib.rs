@@ -37,6 +37,7 @@
 //! | [`configuration_listener`] | gRPC: a client that always has the newest text of its configurations |
 //! | [`command_line`] | commands of `rollcall` beside a node |
 //! | [`http`], [`beating_instance`] | HTTP v1: a client; an instance that beats until it is dropped |
+//! | [`skills`] | zip files of skills, and their uploads |
 //! | [`http2_frames`] | HTTP/2 without a library |
 //! | [`udp`] | UDP: a 1.x client that polls, receives pushes and acknowledges them |
 //! | [`model`] | services, instances and lists in the form that clients use |
@@ -82,6 +83,7 @@ pub mod replicas;
 pub mod sdk;
 pub mod shared_cluster;
 pub mod short_tokens;
+pub mod skills;
 pub mod speed;
 pub mod times;
 pub mod tls_cluster;

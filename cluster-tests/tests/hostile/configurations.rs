@@ -1,16 +1,17 @@
 //! Callers that misuse configurations.
 
-use std::io::{Cursor, Write};
+use std::io::Cursor;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use cluster_tests::skills::with_file;
+pub(crate) use cluster_tests::skills::zipped as zip;
 use cluster_tests::{Cluster, Http, Node, Reply, attack, eventually};
 use futures_util::future::try_join_all;
 use reqwest::Method;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
-use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, ZipArchive, ZipWriter};
+use zip::ZipArchive;
 
 use crate::MIB;
 
@@ -22,27 +23,9 @@ async fn publish(http: &Http, data_id: &str, text: &str) -> Result<Reply> {
     http.send(request.timeout(PATIENCE)).await
 }
 
-/// A zip file with these files.
-pub(crate) fn zip(files: &[(&str, &[u8])]) -> Result<Vec<u8>> {
-    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
-    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Deflated);
-    for (name, contents) in files {
-        zip.start_file(*name, options)?;
-        zip.write_all(contents)?;
-    }
-    Ok(zip.finish()?.into_inner())
-}
-
 async fn import(http: &Http, file: &[u8]) -> Result<Reply> {
-    let head = "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n";
-    let body = [head.as_bytes(), file, b"\r\n--b--\r\n"].concat();
     let request = http.request(Method::POST, "/nacos/v3/admin/cs/config/import");
-    http.send(
-        request
-            .header("content-type", "multipart/form-data; boundary=b")
-            .body(body),
-    )
-    .await
+    http.send(with_file(request, file)).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

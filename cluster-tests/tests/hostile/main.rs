@@ -24,6 +24,7 @@ mod replication;
 mod request_sizes;
 mod reviews;
 mod site_polls;
+mod skills;
 mod sockets;
 mod specifications;
 mod subscriptions;

@@ -98,6 +98,15 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write("DELETE service?name=s", Value::Null, 409).await?;
     write("DELETE overview/problem?name=s", Value::Null, 404).await?;
     write("DELETE ai/resource?name=s", Value::Null, 404).await?;
+    write("POST ai/prompt?name=s", json!({"template": "t"}), 200).await?;
+    write(
+        "PUT ai/artifact/label?name=s&label=l",
+        json!({"version": "0.0.1"}),
+        204,
+    )
+    .await?;
+    write("DELETE ai/artifact/label?name=s&label=l", Value::Null, 204).await?;
+    write("DELETE ai/artifact?name=s", Value::Null, 204).await?;
     for method in ["POST", "DELETE"] {
         let call = format!("{method} group-role?provider=oidc&group=g&role=r");
         write(&call, Value::Null, 403).await?;

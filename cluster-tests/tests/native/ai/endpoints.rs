@@ -191,3 +191,53 @@ async fn an_agent_keeps_two_transports_at_one_port() -> Result<()> {
     assert_eq!(card["url"], urls[1]);
     Ok(())
 }
+
+#[tokio::test]
+async fn readers_of_both_versions_of_a2a_get_each_interface() -> Result<()> {
+    let caller = Caller::new().await?;
+    let card = async || {
+        let answer = caller
+            .send("QueryAgentCardRequest", json!({"agentName": "two"}))
+            .await?;
+        anyhow::Ok(answer.accepted()?.body["agentCardDetailInfo"].take())
+    };
+    // NC-3: Java copies the further interfaces of a card of 1.0 into the field of 0.3.
+    let mut release = agent("two", "1");
+    release["agentCard"]["additionalInterfaces"] =
+        json!([{"url": "http://rest", "protocolBinding": "HTTP+JSON"}]);
+    caller
+        .send("ReleaseAgentCardRequest", release)
+        .await?
+        .accepted()?;
+    assert_eq!(
+        each(&card().await?["additionalInterfaces"], "transport"),
+        ["HTTP+JSON"]
+    );
+    // NC-5
+    let interface =
+        |url, binding, version| json!({"url": url, "protocolBinding": binding, "protocolVersion": version});
+    let stored = json!([
+        interface("http://card", "JSONRPC", "0.3.0"),
+        interface("http://rest", "HTTP+JSON", "0.3.0")
+    ]);
+    assert_eq!(card().await?["supportedInterfaces"], stored);
+
+    let first = json!({"version": "1", "address": "127.0.0.1", "port": 81, "tenant": "acme", "protocolVersion": "1.0"});
+    let second = json!({"version": "1", "address": "127.0.0.1", "port": 82, "transport": "HTTP+JSON"});
+    let batch = json!({"agentName": "two", "endpoints": [second, first]});
+    caller
+        .send("BatchAgentEndpointRequest", batch)
+        .await?
+        .accepted()?;
+    let of_tenant = merged(
+        interface("http://127.0.0.1:81", "JSONRPC", "1.0"),
+        json!({"tenant": "acme"}),
+    );
+    let registered = json!([of_tenant, interface("http://127.0.0.1:82", "HTTP+JSON", "0.3.0")]);
+    assert_eq!(card().await?["supportedInterfaces"], registered);
+
+    let one = json!({"agentName": "two", "type": "deregisterEndpoint", "endpoint": first});
+    caller.send("AgentEndpointRequest", one).await?.accepted()?;
+    assert_eq!(card().await?["supportedInterfaces"], stored);
+    Ok(())
+}

@@ -1,9 +1,18 @@
-//! MCP servers and agents. `tests/clients/ai.rs` has the official SDKs.
+//! MCP servers, agents, prompts and skills. `tests/clients/ai.rs` has the official SDKs.
 
+#[cfg(feature = "all")]
+mod cost;
 mod endpoints;
+mod over_http;
+#[cfg(feature = "all")]
+mod previous_release;
+mod prompts;
 mod published;
 mod releases;
 mod rights;
+mod skills;
+#[cfg(feature = "extended")]
+mod stored_artifacts;
 
 use anyhow::Result;
 use cluster_tests::client::merged;
@@ -66,6 +75,11 @@ impl<'a> Caller<'a> {
 
     /// Calls a path below `/v3/admin/`. Values that are no strings are sent as JSON.
     async fn admin(&self, method: Method, path: &str, fields: Value) -> Result<Reply> {
+        self.call(method, &format!("admin/{path}"), fields).await
+    }
+
+    /// The same below `/v3/`.
+    async fn call(&self, method: Method, path: &str, fields: Value) -> Result<Reply> {
         let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let fields = merged(fields, json!({"namespaceId": self.namespace}));
         let params: Vec<_> = fields
@@ -74,7 +88,7 @@ impl<'a> Caller<'a> {
             .flatten()
             .map(|(key, value)| (key.clone(), text(value)))
             .collect();
-        let path = format!("/nacos/v3/admin/{path}");
+        let path = format!("/nacos/v3/{path}");
         match method {
             Method::POST | Method::PUT => self.http.form(method, &path, &params).await,
             _ => self.http.query(method, &path, &params).await,

@@ -342,25 +342,30 @@ async fn an_agent_does_not_overwrite_another_with_the_same_data_id() -> Result<(
 }
 
 #[tokio::test]
-async fn calls_for_locks_prompts_and_skills_say_what_is_missing() -> Result<()> {
+async fn calls_for_what_is_left_out_say_what_is_missing() -> Result<()> {
     let caller = Caller::new().await?;
-    for (kind, feature) in [
-        ("LockOperationRequest", "locks"),
-        ("QueryPromptRequest", "prompts"),
-    ] {
-        let refusal = caller.send(kind, json!({})).await?.refused(501)?;
-        assert!(refusal.message().contains(feature));
-        assert_eq!(refusal.kind, kind.replace("Request", "Response"));
-    }
-    let reply = caller
-        .http
-        .call("GET /nacos/v3/client/ai/skills")
+    let refusal = caller
+        .send("LockOperationRequest", json!({}))
         .await?
-        .with_status(501)?;
-    assert!(
-        reply.text.contains("does not support the skills"),
-        "{}",
-        reply.text
-    );
+        .refused(501)?;
+    assert!(refusal.message().contains("locks"));
+    assert_eq!(refusal.kind, "LockOperationResponse");
+    for (method, path, feature) in [
+        (Method::GET, "client/ai/agentspecs", "agent specs"),
+        (Method::POST, "admin/ai/prompt/draft", "calls for prompts"),
+        (Method::GET, "console/ai/prompt/list", "calls for prompts"),
+        (Method::POST, "admin/ai/skills/draft", "calls for skills"),
+        (Method::GET, "admin/ai/skills/version", "calls for skills"),
+        (
+            Method::POST,
+            "admin/ai/mcp/draft",
+            "drafts and reviews of MCP servers",
+        ),
+        (Method::POST, "client/ai/mcp", "drafts and reviews of MCP servers"),
+    ] {
+        let body = merged(server("drafted", "1"), json!({"createDraft": true}));
+        caller.call(method, path, body).await?.refused(501, feature)?;
+    }
+    assert_eq!(caller.count("configurations").await?, 0);
     Ok(())
 }

@@ -198,3 +198,27 @@ async fn removals_add_up_until_they_are_held_and_what_was_only_here_stays() -> R
     );
     Ok(())
 }
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn prompts_and_skills_stay_as_they_are_while_a_bridge_runs() -> Result<()> {
+    use cluster_tests::skills::{DOWNLOAD, release, skill, upload};
+
+    let (nacos, cluster) = both_sides(1).await?;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    release(&http, "pdf", b"1").await?;
+    start(node, &nacos).await?;
+    // Neither a difference nor a held removal.
+    finds(node, &[]).await;
+    http.send(upload(&http, "", &skill("pdf", b"2")?))
+        .await?
+        .refused(409, "during a bridge")?;
+    http.call("DELETE /nacos/v3/admin/ai/skills?skillName=pdf")
+        .await?
+        .refused(409, "during a bridge")?;
+    rollcall(node, &["bridge", "finish"]).await?.ok()?;
+    http.call(&format!("GET {DOWNLOAD}?name=pdf"))
+        .await?
+        .with_status(200)?;
+    release(&http, "pdf", b"2").await
+}

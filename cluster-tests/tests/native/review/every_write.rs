@@ -2,6 +2,7 @@
 //! so a new one fails here until it has a case, or is known to change no configuration.
 
 use anyhow::{Context, Result, anyhow, ensure};
+use cluster_tests::skills::{release, skill, upload, with_file};
 use cluster_tests::{Cluster, Node};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -52,6 +53,53 @@ fn with_ai_resource(request: RequestBuilder, name: &str) -> RequestBuilder {
         ("serverSpecification", text),
         ("agentCard", text),
     ])
+}
+
+/// The prompt `old` with two versions and a label. The skill `old` has one that is offline, one that is online, and a draft.
+async fn plant_artifacts(node: &Node, admin: &Api) -> Result<()> {
+    let http = node.operator();
+    for text in ["1", "2"] {
+        admin
+            .post("ai/prompt?name=old", json!({"template": text}))
+            .await?;
+        release(&http, "old", text.as_bytes()).await?;
+    }
+    admin
+        .put(
+            "ai/artifact/label?name=old&label=stable",
+            json!({"version": "0.0.1"}),
+        )
+        .await?;
+    http.call("POST /nacos/v3/admin/ai/skills/offline?skillName=old&version=0.0.1")
+        .await?
+        .json()?;
+    http.send(upload(&http, "", &skill("old", b"3")?))
+        .await?
+        .json()
+        .map(drop)
+}
+
+/// A call that would change what [`plant_artifacts`] has made.
+fn with_artifact(request: RequestBuilder, path: &str) -> Result<RequestBuilder> {
+    let version = match path.rsplit('/').next() {
+        Some("upload") => return Ok(with_file(request, &skill("new", b"")?)),
+        Some("online" | "publish") => "0.0.1",
+        Some("offline" | "label") => "0.0.2",
+        _ => "0.0.3",
+    };
+    let names = [
+        ("promptKey", "old"),
+        ("skillName", "old"),
+        ("version", version),
+        ("label", "stable"),
+    ];
+    let values = [
+        ("template", "new"),
+        ("bizTags", "new"),
+        ("labels", r#"{"a":"0.0.2"}"#),
+        ("scope", "PUBLIC"),
+    ];
+    Ok(request.query(&names).query(&values))
 }
 
 /// What the writes refer to.
@@ -136,17 +184,12 @@ fn nacos_request(node: &Node, method: &str, path: &str, planted: &Planted) -> Re
             request.json(&json!({"items": [{"group": GROUP, "dataId": "new", "content": "x"}]}))
         }
         "/rollcall/configurations/promote" => request.query(&[("beta", true)]),
+        _ if path.contains("/ai/prompt") || path.contains("/ai/skills") => with_artifact(request, path)?,
         _ if path.contains("/ai/") => with_ai_resource(request, if method == "POST" { "new" } else { "old" }),
         _ if path.contains("clone") => request
             .query(&[("namespaceId", "public")])
             .json(&json!([{"id": planted.first, "dataId": "copy"}])),
-        _ if path.contains("import") => {
-            let head = "--bound\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n";
-            let body = [head.as_bytes(), &planted.zip, b"\r\n--bound--\r\n"].concat();
-            request
-                .header("content-type", "multipart/form-data; boundary=bound")
-                .body(body)
-        }
+        _ if path.contains("import") => with_file(request, &planted.zip),
         _ => request,
     })
 }
@@ -163,6 +206,7 @@ async fn nacos_routes(node: &Node, planted: &Planted) -> Result<Vec<Result<()>>>
         };
         if !listed("x-rollcall-verb").any(|verb| matches!(verb, "write" | "remove"))
             || listed("x-rollcall-subjects").all(|subject| OTHER_SUBJECTS.contains(&subject))
+            || path.ends_with("/mcp/endpoints")
         {
             continue;
         }
@@ -201,7 +245,10 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
         let with = |query: &str| writer.request(method.clone(), &format!("{path}?{query}"));
         let request = match call.as_str() {
             "PUT configuration" | "POST rollout" => with("name=c.yaml").json(&change(writer, "a: 4").await?),
-            "DELETE ai/resource" => with("name=old"),
+            "DELETE ai/resource" | "DELETE ai/artifact" => with("name=old"),
+            "DELETE ai/artifact/label" => with("name=old&label=stable"),
+            "PUT ai/artifact/label" => with("name=old&label=stable").json(&json!({"version": "0.0.2"})),
+            "POST ai/prompt" => with("name=old").json(&json!({"template": "new"})),
             "DELETE configuration" => with(&format!("name=c.yaml&baseVersion={present}")),
             "POST configuration/restore" => {
                 with("name=c.yaml").json(&json!({"version": first, "baseVersion": present}))
@@ -280,6 +327,7 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
             .await?
             .error_for_status()?;
     }
+    plant_artifacts(node, &admin).await?;
     let _listener = listener(node).await?;
     let writer = Api::anonymous(node).with_token(
         &node
@@ -291,8 +339,8 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
     let (before, mut faults) = (admin.all("configurations").await?, Vec::new());
     let changes = admin.all("audit?verdict=done").await?;
     for (results, at_least) in [
-        (nacos_routes(node, &planted).await?, 26),
-        (native_routes(&writer, &planted).await?, 9),
+        (nacos_routes(node, &planted).await?, 43),
+        (native_routes(&writer, &planted).await?, 13),
         (request_types(node).await?, 2),
     ] {
         assert!(

@@ -1,5 +1,6 @@
 //! The applications. Each feature sets itself up, tells its judge so, and then checks what it holds until the run ends.
 
+mod artifacts;
 mod bridge;
 mod configurations;
 mod drain;
@@ -53,6 +54,16 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("the same at own addresses", rollouts::bad, rollouts::APART),
     feature!("the same under a new leader", rollouts::bad_under_new_leader),
     feature!("good rollout", rollouts::good),
+    feature!(
+        "subscriber of a prompt",
+        artifacts::subscriber,
+        artifacts::Kind::Prompt
+    ),
+    feature!(
+        "subscriber of a skill",
+        artifacts::subscriber,
+        artifacts::Kind::Skill
+    ),
     feature!("webhooks", operators::webhooks),
     feature!("why", operators::why),
     feature!("review", operators::review),
