@@ -1,4 +1,5 @@
-// MCP servers and agents.
+// MCP servers, agents, prompts and skills.
+import { execFileSync } from 'node:child_process';
 import { button, dialog } from './configurations/support';
 import { expect, test } from './harness/fixtures';
 import { rowsOf, sideLink } from './harness/locators';
@@ -57,4 +58,44 @@ test('MCP servers and agents have pages while there are some, with versions, too
   await expect(page.getByText('No agent in this namespace')).toBeVisible();
   await expect(sideLink(page, 'MCP servers')).toBeVisible();
   await expect(sideLink(page, 'Agents')).toBeHidden();
+});
+
+test('prompts and skills have pages while there are some, which show their text as text', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  await cluster.api('POST', 'namespace', { query: { namespace }, body: { name: 'prompts' } });
+  await user.open();
+  await expect(sideLink(page, 'Prompts')).toBeHidden();
+  const query = { namespace, name: 'greeting' };
+  const variables = [{ name: 'who', defaultValue: hostile('default', 60) }];
+  await cluster.api('POST', 'ai/prompt', { query, body: { template: 'Hello {{who}}' } });
+  await cluster.api('PUT', 'ai/artifact/label', { query: { ...query, label: 'stable' }, body: { version: '0.0.1' } });
+  const template = hostile('template', 200);
+  await cluster.api('POST', 'ai/prompt', { query, body: { template, variables, note: hostile('note', 60) } });
+  await sideLink(page, 'Prompts').click();
+  await expect(sideLink(page, 'Skills')).toBeHidden();
+  await expect(rowsOf(page, 'Prompts')).toHaveText([/greeting.*0\.0\.2.*2 versions.*stable=0\.0\.1/]);
+  await page.getByRole('link', { name: 'greeting' }).click();
+  await expect(rowsOf(page, 'Versions')).toHaveText([/0\.0\.2Onlinelatest/, /0\.0\.1Onlinestable/]);
+  await expectOnlyText(page, 'template', 'default', 'note');
+  await user.checkAccessibility();
+  await dialog(page).getByLabel('Version', { exact: true }).selectOption('0.0.1');
+  await expect(page.getByRole('region', { name: 'Template' })).toContainText('Hello {{who}}');
+
+  const zip = 'import sys, zipfile\nwith zipfile.ZipFile(sys.stdout.buffer, "w") as z: z.writestr("SKILL.md", sys.stdin.buffer.read())';
+  const input = `---\nname: pdf\ndescription: Reads PDF\n---\n# ${hostile('skill', 200)}`;
+  const body = new FormData();
+  body.set('file', new Blob([new Uint8Array(execFileSync('python3', ['-c', zip], { input }))]), 'pdf.zip');
+  const url = `${cluster.node(0).origin}/nacos/v3/admin/ai/skills/upload?namespaceId=${namespace}`;
+  const response = await fetch(url, { method: 'POST', headers: { Authorization: `Bearer ${cluster.token}` }, body });
+  expect(await response.json()).toMatchObject({ code: 0 });
+  await page.keyboard.press('Escape');
+  await sideLink(page, 'Timeline').click();
+  await page.locator('main a[href*="/skills"]').first().click();
+  await expect(rowsOf(page, 'Versions')).toHaveText([/0\.0\.1Draft/]);
+  await expect(rowsOf(page, 'Files')).toHaveText([/SKILL/]);
+  await expectOnlyText(page, 'skill');
 });

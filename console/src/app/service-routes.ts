@@ -92,4 +92,16 @@ export const serviceRoutes = [
     validateSearch: params('text', 'name', 'version'),
     component: lazyRouteComponent(() => import('@/features/ai/ResourcesPage'), 'AgentsPage'),
   }),
+  createRoute({
+    getParentRoute,
+    path: '/prompts',
+    validateSearch: params('text', 'name', 'version'),
+    component: lazyRouteComponent(() => import('@/features/ai/ArtifactsPage'), 'PromptsPage'),
+  }),
+  createRoute({
+    getParentRoute,
+    path: '/skills',
+    validateSearch: params('text', 'name', 'version'),
+    component: lazyRouteComponent(() => import('@/features/ai/ArtifactsPage'), 'SkillsPage'),
+  }),
 ] as const;

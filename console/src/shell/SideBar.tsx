@@ -10,13 +10,15 @@ import {
   Hand,
   History,
   LayoutDashboard,
+  MessageSquareText,
   Plug,
+  Puzzle,
   Server,
   Users,
   Waypoints,
   Wrench,
 } from 'lucide-react';
-import { useHasAny } from '@/features/ai/presence';
+import { useHasAny, useHasArtifacts } from '@/features/ai/presence';
 import { useMessages } from '@/i18n/messages';
 import { useSession } from '@/session/session';
 import { shellMessages } from './messages';
@@ -32,6 +34,8 @@ const PAGES = [
   { to: '/compare', icon: GitCompareArrows, group: 'configuration' },
   { to: '/mcp-servers', icon: Wrench, group: 'ai' },
   { to: '/agents', icon: Bot, group: 'ai' },
+  { to: '/prompts', icon: MessageSquareText, group: 'ai' },
+  { to: '/skills', icon: Puzzle, group: 'ai' },
   { to: '/cluster', icon: Server, group: 'system' },
   { to: '/bridge', icon: ArrowLeftRight, group: 'system' },
   { to: '/administration', icon: Users, group: 'system' },
@@ -51,6 +55,8 @@ export function usePages() {
   const offered: Record<string, boolean> = {
     '/mcp-servers': useHasAny('mcp'),
     '/agents': useHasAny('agent'),
+    '/prompts': useHasArtifacts('prompt'),
+    '/skills': useHasArtifacts('skill'),
     '/bridge': session.mayAdminister || !session.signedIn,
   };
   return PAGES.filter(({ to }) => offered[to] ?? true);

@@ -69,6 +69,15 @@ export function ServiceLink({ name, tab, bare }: NameLinkProps) {
 }
 
 export function ConfigurationLink({ name, tab, bare }: NameLinkProps) {
+  // Events name the parts of prompts and skills, which have no page as configurations.
+  if (name.group?.startsWith('~')) {
+    const search = { namespace: name.namespace, name: name.name.split(':')[0] };
+    return (
+      <Link to={name.group.startsWith('~skill') ? '/skills' : '/prompts'} search={search}>
+        <QualifiedName name={name} bare={bare} />
+      </Link>
+    );
+  }
   return (
     <Link to="/configuration" search={{ ...nameOf(name), tab }}>
       <QualifiedName name={name} bare={bare} />

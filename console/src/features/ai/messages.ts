@@ -1,10 +1,23 @@
-// The words of MCP servers and agents.
+// The words of MCP servers, agents, prompts and skills.
 import { defineMessages, formatNumber } from '@/i18n/messages';
 
 export const messages = defineMessages({
   en: {
     mcp: { title: 'MCP servers', none: 'No MCP server in this namespace', tools: 'Tools' },
     agent: { title: 'Agents', none: 'No agent in this namespace', tools: 'Skills' },
+    prompt: { title: 'Prompts', none: 'No prompt in this namespace', text: 'Template' },
+    skill: { title: 'Skills', none: 'No skill in this namespace', text: 'SKILL.md' },
+    statuses: { draft: 'Draft', online: 'Online', offline: 'Offline' },
+    versions: 'Versions',
+    labels: 'Labels',
+    author: 'Author',
+    note: 'Note',
+    created: 'Created',
+    changed: 'Changed',
+    variables: 'Variables',
+    defaultValue: 'Default',
+    files: 'Files',
+    bytes: 'Bytes',
     noneText: 'Programs release them through the SDKs and the admin API of Nacos 3.',
     description: 'Description',
     version: 'Version',
@@ -27,6 +40,19 @@ export const messages = defineMessages({
   zh: {
     mcp: { title: 'MCP 服务', none: '此命名空间没有 MCP 服务', tools: '工具' },
     agent: { title: 'Agent 列表', none: '此命名空间没有 Agent', tools: '技能' },
+    prompt: { title: 'Prompt 列表', none: '此命名空间没有 Prompt', text: '模板' },
+    skill: { title: 'Skill 列表', none: '此命名空间没有 Skill', text: 'SKILL.md' },
+    statuses: { draft: '草稿', online: '已上线', offline: '已下线' },
+    versions: '版本列表',
+    labels: '标签',
+    author: '作者',
+    note: '提交说明',
+    created: '创建时间',
+    changed: '修改时间',
+    variables: '变量',
+    defaultValue: '默认值',
+    files: '文件',
+    bytes: '字节',
     noneText: '程序可通过 Nacos 3 的 SDK 和运维 API 发布。',
     description: '描述',
     version: '版本',
