@@ -26,6 +26,8 @@ pub struct Sdk {
     pub max_message: usize,
     /// Over gRPC it reads the field names of Nacos 3.
     pub reads_v3_names: bool,
+    /// Over HTTP it reads gzip. Java 1.3.2, C++ and early C# announce gzip too, but cannot read it.
+    pub reads_gzip_over_http: bool,
     /// It throws at a list with one `ip:port` twice, and then stops reading its stream.
     pub needs_distinct_addresses: bool,
     /// It repeats a refused heartbeat at its next server. Others raise the error, as a script may.
@@ -43,6 +45,7 @@ pub struct Sdk {
 const OTHER: Sdk = Sdk {
     max_message: MESSAGE_OF_ALL,
     reads_v3_names: false,
+    reads_gzip_over_http: false,
     needs_distinct_addresses: false,
     fails_over_heartbeats: false,
     registers_late: false,
@@ -70,9 +73,10 @@ struct Row {
 
 /// The first row that fits counts.
 #[rustfmt::skip]
-static TABLE: [Row; 7] = [
-    Row { name: "Nacos-Java-Client", since: [3, 0, 0], sdk: Sdk { reads_v3_names: true, ..JAVA } },
-    // Over HTTP, the client for Node.js and `rollcall-client` use this name too.
+static TABLE: [Row; 8] = [
+    Row { name: "Nacos-Java-Client", since: [3, 0, 0], sdk: Sdk { reads_v3_names: true, reads_gzip_over_http: true, ..JAVA } },
+    // Over HTTP, `rollcall-client` calls itself 1.4.7, and the client for Node.js 1.0.0.
+    Row { name: "Nacos-Java-Client", since: [1, 3, 3], sdk: Sdk { reads_gzip_over_http: true, ..JAVA } },
     Row { name: "Nacos-Java-Client", since: [0, 0, 0], sdk: JAVA },
     Row { name: "Nacos-Go-Client", since: [2, 3, 0], sdk: GO },
     // 2.3.0 to 2.3.2 listen at once, but call themselves 2.2.7, as 2.2.9 does.

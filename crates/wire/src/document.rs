@@ -12,6 +12,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use http::{HeaderMap, Response};
 use http_body::{Frame, SizeHint};
+use rollcall_core::registry::CompressedText;
 
 use crate::json;
 
@@ -43,6 +44,15 @@ struct Later {
     /// Length in bytes, if it is known.
     n_bytes: Option<usize>,
     pieces: Box<dyn Iterator<Item = Bytes> + Send>,
+    /// The same text, compressed.
+    compressed: Option<Box<CompressedText>>,
+}
+
+/// A part of a document, as far as it is known before the document is sent.
+pub(crate) enum Segment<'a> {
+    Text(&'a [u8]),
+    Compressed(&'a CompressedText),
+    Unwritten,
 }
 
 impl Document {
@@ -65,10 +75,53 @@ impl Document {
         n_bytes: Option<usize>,
         pieces: impl Iterator<Item = Bytes> + Send + 'static,
     ) {
+        self.push_later(Later {
+            n_bytes,
+            pieces: Box::new(pieces),
+            compressed: None,
+        });
+    }
+
+    /// Appends a text in two forms. `pieces` are written only if the document is sent plain.
+    pub(crate) fn append_compressed(
+        &mut self,
+        text: CompressedText,
+        pieces: impl Iterator<Item = Bytes> + Send + 'static,
+    ) {
+        self.push_later(Later {
+            n_bytes: Some(text.plain_len),
+            pieces: Box::new(pieces),
+            compressed: Some(Box::new(text)),
+        });
+        self.text.reserve(256);
+    }
+
+    fn push_later(&mut self, later: Later) {
         let written = std::mem::take(&mut self.text);
         self.before.push_back(Part::Text(written.into()));
-        let pieces = Box::new(pieces);
-        self.before.push_back(Part::Later(Later { n_bytes, pieces }));
+        self.before.push_back(Part::Later(later));
+    }
+
+    /// True when a part of the document has a compressed form.
+    #[inline]
+    pub(crate) fn has_compressed(&self) -> bool {
+        let is_compressed = |part: &Part| matches!(part, Part::Later(later) if later.compressed.is_some());
+        self.before.iter().any(is_compressed)
+    }
+
+    pub(crate) fn segments(&self) -> impl Iterator<Item = Segment<'_>> {
+        let before = self.before.iter().map(|part| match part {
+            Part::Text(text) => Segment::Text(text),
+            Part::Later(later) => {
+                (later.compressed.as_deref()).map_or(Segment::Unwritten, Segment::Compressed)
+            }
+        });
+        before.chain([Segment::Text(&self.text)])
+    }
+
+    /// The long texts that the document keeps until it is sent. Other documents may keep the same texts.
+    pub fn kept_texts(&self) -> &[Bytes] {
+        &self.kept.texts
     }
 
     /// Appends a text that other documents may have too.
@@ -157,17 +210,20 @@ impl Document {
     /// As [`Document::string`], for a result of [`json::escaped`] that other documents may have too.
     pub fn escaped_string(&mut self, escaped: Bytes) {
         self.push(b'"');
-        let n_bytes = escaped.len();
-        if n_bytes < LONG {
-            self.append_shared(escaped);
-        } else {
-            // So the text counts once in the budget, however many responses have it.
-            self.kept.texts.push(escaped.clone());
-            let piece = move |start: usize| escaped.slice(start..n_bytes.min(start + LONG));
-            self.append_later(Some(n_bytes), (0..n_bytes).step_by(LONG).map(piece));
-            self.text.reserve(256);
-        }
+        self.append_kept(escaped);
         self.push(b'"');
+    }
+
+    /// As [`Document::append_shared`]. A long text counts once in the budget, however many responses have it.
+    pub(crate) fn append_kept(&mut self, text: Bytes) {
+        let n_bytes = text.len();
+        if n_bytes < LONG {
+            return self.append_shared(text);
+        }
+        self.kept.texts.push(text.clone());
+        let piece = move |start: usize| text.slice(start..n_bytes.min(start + LONG));
+        self.append_later(Some(n_bytes), (0..n_bytes).step_by(LONG).map(piece));
+        self.text.reserve(256);
     }
 
     /// Appends another document.

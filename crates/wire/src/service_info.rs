@@ -8,6 +8,7 @@ use rollcall_core::{ClusterFilter, Instance, Metadata, Millis, Selection, Servic
 
 use crate::document::{Document, LONG, SHARED};
 use crate::generation::Generation;
+use crate::gzip::{Coding, Deflate};
 use crate::json;
 
 /// Writes an instance as an element of `hosts`. All answers have the same form.
@@ -102,6 +103,17 @@ pub fn capacity_for(view: &ServiceView) -> usize {
 
 /// Selects from `view` and writes the list. A long list is written while the document is sent.
 pub fn write_view(out: &mut Document, header: Header<'_>, view: &Arc<ServiceView>, healthy_only: bool) {
+    write_view_as(out, header, view, healthy_only, Coding::Plain);
+}
+
+/// Does the same. With [`Coding::Gzip`] a long list also gets the form of which [`crate::gzip::member`] makes a message.
+pub fn write_view_as(
+    out: &mut Document,
+    header: Header<'_>,
+    view: &Arc<ServiceView>,
+    healthy_only: bool,
+    coding: Coding,
+) {
     let selection = Selection {
         clusters: header.clusters,
         healthy_only,
@@ -111,8 +123,42 @@ pub fn write_view(out: &mut Document, header: Header<'_>, view: &Arc<ServiceView
         Generation::TwoDistinct => view.with_distinct_addresses(&selection),
         Generation::Two | Generation::Three => None,
     };
-    let reach_protection = write_hosts(out, distinct.as_ref().unwrap_or(view), &selection);
+    let reach_protection = match distinct {
+        // Only this reader has that view, so nobody would share its compression.
+        Some(distinct) => write_hosts(out, &distinct, &selection),
+        None => write_hosts_as(out, view, &selection, coding),
+    };
     write_fields_after(out, header, reach_protection);
+}
+
+/// As [`write_hosts`], with the `coding` of [`write_view_as`].
+#[inline]
+pub fn write_hosts_as(
+    out: &mut Document,
+    view: &Arc<ServiceView>,
+    selection: &Selection<'_>,
+    coding: Coding,
+) -> bool {
+    let is_wanted = coding == Coding::Gzip && view.is_compressible();
+    let written = is_wanted.then(|| write_compressed(out, view, selection));
+    written
+        .flatten()
+        .unwrap_or_else(|| write_hosts(out, view, selection))
+}
+
+/// Writes nothing and returns `None` if the list has no compressed form.
+fn write_compressed(out: &mut Document, view: &Arc<ServiceView>, selection: &Selection<'_>) -> Option<bool> {
+    let compressed = view.compressed(selection, &Host, &Deflate)?;
+    let (view, clusters, healthy_only) = (view.clone(), selection.clusters.cloned(), selection.healthy_only);
+    let plain = std::iter::once_with(move || {
+        let selection = Selection {
+            clusters: clusters.as_ref(),
+            healthy_only,
+        };
+        HostTexts::new(&view, &selection, Host)
+    });
+    out.append_compressed(compressed.hosts, plain.flatten());
+    Some(compressed.reach_protection)
 }
 
 /// Selects from `view` and writes the elements of `hosts`, without brackets. Returns

@@ -8,6 +8,7 @@ use bytes::{Buf, Bytes};
 use crate::model::instance::Instance;
 use crate::model::service_key::ServiceKey;
 use crate::registry::answer_budget::{AnswerBudget, Kept};
+use crate::registry::compressed_text::{CompressedText, HostCompressor};
 use crate::registry::selection::{Selection, show_as_healthy};
 
 /// Largest number of rows in a chunk.
@@ -38,6 +39,8 @@ pub(super) struct Chunk {
     encoded: OnceLock<Kept>,
     /// Length of that text, in bytes.
     encoded_len: OnceLock<usize>,
+    /// That text without its first comma, compressed. It is boxed, because the chunks of short lists never have it.
+    compressed: OnceLock<Box<Kept<CompressedText>>>,
 }
 
 impl Clone for Chunk {
@@ -106,29 +109,53 @@ impl Chunk {
 
     /// Text of all enabled rows, each after a comma, if there is room to keep the text for further readers.
     pub(super) fn encoded_to_keep(&self, encoding: Encoding<'_>) -> Option<Bytes> {
-        let size = || self.entries().map(|i| text_size(i)).sum();
-        let is_possible = self.encoded.get().is_some() || encoding.budget.has_room_for(size());
+        let is_possible = self.encoded.get().is_some() || encoding.budget.has_room_for(self.text_size());
         is_possible.then(|| self.encoded(encoding))
+    }
+
+    fn text_size(&self) -> usize {
+        self.entries().map(|i| text_size(i)).sum()
+    }
+
+    /// Text of all enabled rows, separated by commas and compressed, if there is room to keep it for further readers. The
+    /// plain text is not kept for this, because it would take fifteen times the room.
+    pub(super) fn compressed(
+        &self,
+        encoding: Encoding<'_>,
+        compressor: &dyn HostCompressor,
+    ) -> Option<CompressedText> {
+        if self.compressed.get().is_none() && encoding.budget.has_room_for(self.text_size()) {
+            let text = match self.encoded.get() {
+                Some(kept) => kept.value.clone(),
+                None => self.encode(encoding),
+            };
+            let _ = self.encoded_len.set(text.len());
+            let kept = encoding.budget.keep(compressor.compress(&without_comma(text))?)?;
+            let _ = self.compressed.set(Box::new(kept));
+        }
+        self.compressed.get().map(|kept| kept.value.clone())
     }
 
     /// Must follow a change of the rows.
     pub(super) fn forget_text(&mut self) {
         (self.encoded, self.encoded_len) = (OnceLock::new(), OnceLock::new());
+        self.compressed = OnceLock::new();
     }
 
     pub(super) fn encoded(&self, encoding: Encoding<'_>) -> Bytes {
         if let Some(kept) = self.encoded.get() {
             return kept.value.clone();
         }
-        let bytes = join(
-            encoding.service,
-            self.entries().filter(|i| i.enabled),
-            encoding.encoder,
-        );
+        let bytes = self.encode(encoding);
         if let Some(kept) = encoding.budget.keep(bytes.clone()) {
             let _ = self.encoded.set(kept);
         }
         bytes
+    }
+
+    fn encode(&self, encoding: Encoding<'_>) -> Bytes {
+        let rows = self.entries().filter(|i| i.enabled);
+        join(encoding.service, rows, encoding.encoder)
     }
 }
 

@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
-//! | `tombstones`, `masks`, `further_entries`, `address_filter`, `answer_budget`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `tombstones`, `masks`, `further_entries`, `address_filter`, `answer_budget`, `compressed_text`, `compressed_lists`, `chunk`, `service`, `view`, `distinct_addresses`, `host_texts`, `list_compression`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `targets` | the row that an address means |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
@@ -32,6 +32,8 @@ mod chunk;
 mod cleaning;
 mod client_id;
 mod clients;
+mod compressed_lists;
+mod compressed_text;
 mod connection_rows;
 mod deregistration;
 mod digest;
@@ -46,6 +48,7 @@ mod further_entries;
 mod held_lists;
 mod host_texts;
 mod inspection;
+mod list_compression;
 mod listing;
 mod listing_observer;
 mod masking;
@@ -91,6 +94,8 @@ pub use census::{Census, N_BUSIEST};
 pub use chunk::HostEncoder;
 pub use cleaning::{Lives, TOMBSTONE_BUDGET};
 pub use client_id::ClientId;
+pub use compressed_lists::CompressedHosts;
+pub use compressed_text::{CompressedText, HostCompressor};
 pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};

@@ -16,6 +16,7 @@ use crate::registry::answer_budget::{AnswerBudget, Kept, Measured};
 use crate::registry::chunk::{
     Chunk, Encoding, HostEncoder, MAX_CHUNK, SelectedChunks, join, text_size, without_comma,
 };
+use crate::registry::compressed_lists::CompressedLists;
 use crate::registry::selection::{Selected, Selection, show_as_healthy};
 use crate::sync::Mutex;
 
@@ -72,6 +73,7 @@ pub struct ServiceView {
     budget: Arc<AnswerBudget>,
     all: OnceLock<Kept>,
     filtered: Mutex<Vec<Filtered>>,
+    pub(super) compressed_lists: CompressedLists,
 }
 
 impl ServiceView {
@@ -90,6 +92,7 @@ impl ServiceView {
             budget,
             all: OnceLock::new(),
             filtered: Mutex::new(Vec::new()),
+            compressed_lists: CompressedLists::default(),
         }
     }
 
