@@ -60,8 +60,8 @@ impl ClientApp {
     pub fn new(app: Application, limits: ClientLimits, http: HttpApp) -> Self {
         let exec = app.executor().clone();
         ClientApp {
-            unary: Arc::new(Unary::new(app, limits.metadata)),
-            streams: BiStream::new(exec.clone(), limits.queue_length),
+            unary: Arc::new(Unary::new(app, limits.metadata).with_compression(http.compression().clone())),
+            streams: BiStream::new(exec.clone(), limits.queue_length, http.compression().clone()),
             message_limit: limits.message,
             health: Arc::new(Health::new(exec)),
             http,
@@ -87,9 +87,14 @@ impl App for ClientApp {
                     Err(unreadable) => return Box::pin(ready(unreadable.into_response())),
                 };
                 let (unary, transport) = (self.unary.clone(), transport.clone());
+                let coding = unary.compression().of_call(&head.headers);
+                // The test of instruction counts finds this future by its name.
                 Box::pin(async move {
                     match messages.only().await {
-                        Ok(payload) => unary.answer_to(&transport, &payload).await.into_response(),
+                        Ok(payload) => {
+                            let message = unary.answer_as(&transport, &payload, coding).await;
+                            message.into_shortest_response(unary.compression())
+                        }
                         Err(unreadable) => {
                             if unreadable.is_too_large() {
                                 unary.limits().refuse(Limit::Message);

@@ -435,7 +435,7 @@ fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
 }
 
 fn client_app(config: &Config, application: &Application, log_levels: Arc<LogLevels>) -> ClientApp {
-    let http = HttpApp::new(
+    let http = HttpApp::with_compression(
         application.clone(),
         HttpSettings {
             context_path: config.context_path.clone(),
@@ -455,6 +455,7 @@ fn client_app(config: &Config, application: &Application, log_levels: Arc<LogLev
                 checks_hosts: config.operator_token == TokenPlace::NotNeeded,
             },
         },
+        config.compresses_lists(),
     );
     let limits = ClientLimits {
         message: config.message_limit,

@@ -188,6 +188,13 @@ impl Config {
             .collect()
     }
 
+    /// The setting `compress_lists`. It is read from `given`, because this released struct cannot get a field.
+    pub fn compresses_lists(&self) -> bool {
+        let mut given = self.given.iter().filter(|given| given.key == "compress_lists");
+        Draft::defaults()
+            .is_ok_and(|mut draft| given.all(|given| draft.set(given).is_ok()) && draft.naming.compress_lists)
+    }
+
     /// The socket address of `port`.
     pub fn address(&self, port: u16) -> SocketAddr {
         SocketAddr::new(self.bind, port)

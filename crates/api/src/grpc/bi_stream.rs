@@ -16,6 +16,7 @@ use rollcall_runtime::outgoing::Outgoing;
 use rollcall_wire::generation::Generation;
 use rollcall_wire::grpc::lenient_json::{self, Int, Text, object};
 use rollcall_wire::grpc::payload;
+use rollcall_wire::gzip::Coding;
 use rollcall_wire::pb::Payload;
 use tracing::{debug, info, warn};
 
@@ -23,12 +24,14 @@ use crate::grpc::down_stream::Down;
 use crate::grpc::handler::setup;
 use crate::grpc::incoming_messages::{IncomingMessages, Unreadable};
 use crate::grpc::message;
+use crate::list_compression::ListCompression;
 
 /// Serves streams.
 #[derive(Clone)]
 pub(crate) struct BiStream {
     exec: Executor,
     queue_length: usize,
+    compression: Arc<ListCompression>,
 }
 
 /// Handles the messages that the client sends over one stream.
@@ -55,8 +58,12 @@ object! {
 
 impl BiStream {
     /// Creates the service. For each connection `queue_length` messages may wait, and one for each subscription.
-    pub(crate) fn new(exec: Executor, queue_length: usize) -> Self {
-        BiStream { exec, queue_length }
+    pub(crate) fn new(exec: Executor, queue_length: usize, compression: Arc<ListCompression>) -> Self {
+        BiStream {
+            exec,
+            queue_length,
+            compression,
+        }
     }
 
     /// Serves a new stream, and returns the response with the messages of the server.
@@ -82,16 +89,21 @@ impl BiStream {
         };
         tokio::spawn(up.run(messages));
         let connection = received.connection().clone();
+        let takes_gzip = self.compression.of_call(&head.headers) == Coding::Gzip;
         let down = Down::new(
             self.exec.clone(),
             transport.clone(),
             receiver,
             progress,
             connection,
+            takes_gzip.then(|| self.compression.clone()),
         );
         let mut response = message::of_grpc(Response::new(Body::new(down)));
         response.extensions_mut().insert(Lasting);
-        response
+        match takes_gzip {
+            true => message::of_gzip(response),
+            false => response,
+        }
     }
 }
 

@@ -12,19 +12,22 @@ use http_body::Frame;
 use rollcall_core::ServiceKey;
 use rollcall_core::sdk::{MESSAGE_OF_ALL, Sdk};
 use rollcall_net::client_connection::Transport;
-use rollcall_net::listen::bytes_in_flight::{Held, Hold};
+use rollcall_net::listen::bytes_in_flight::{Held, Hold, SharedText};
+use rollcall_net::listen::unread_answers::OF_PIECE;
 use rollcall_net::listen::unread_bytes::Unsent;
 use rollcall_node::PushWay;
 use rollcall_runtime::client_streams::Progress;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::outgoing::Outgoing;
-use rollcall_wire::document::{Pauses, Pieces};
+use rollcall_wire::document::{Document, Pauses, Pieces};
+use rollcall_wire::gzip::Coding;
 use tokio::sync::mpsc;
 use tokio::time::Sleep;
 use tonic::Status;
 use tracing::warn;
 
-use crate::grpc::message;
+use crate::grpc::{message, outgoing_messages};
+use crate::list_compression::ListCompression;
 
 /// Time after which a waiting message is tried again.
 const SEND_RETRY_INTERVAL: Duration = Duration::from_millis(20);
@@ -36,8 +39,9 @@ pub(crate) struct Down {
     queue: mpsc::Receiver<Outgoing>,
     progress: Progress,
     connection: Arc<Held>,
-    /// The message that is sent, and its bytes until the transport asks for the next message.
-    sending: Option<(Pieces, Hold, Unsent)>,
+    /// `None` unless the stream has announced gzip.
+    compression: Option<Arc<ListCompression>>,
+    sending: Option<Sending>,
     /// A large message that waits until fewer bytes are in flight, and the time to look again.
     waiting: Option<(Outgoing, Pin<Box<Sleep>>)>,
     pauses: Pauses,
@@ -45,6 +49,15 @@ pub(crate) struct Down {
     has_warned: bool,
     /// True after the trailers are sent.
     is_ended: bool,
+}
+
+/// The message that is sent. Its bytes count until the transport asks for the next message.
+struct Sending {
+    pieces: Pieces,
+    unsent: Unsent,
+    _hold: Hold,
+    /// A long compressed list stays in memory as a whole, also when the service has changed meanwhile.
+    _texts: Vec<SharedText>,
 }
 
 impl Down {
@@ -55,6 +68,7 @@ impl Down {
         queue: mpsc::Receiver<Outgoing>,
         progress: Progress,
         connection: Arc<Held>,
+        compression: Option<Arc<ListCompression>>,
     ) -> Self {
         Down {
             exec,
@@ -62,6 +76,7 @@ impl Down {
             queue,
             progress,
             connection,
+            compression,
             sending: None,
             waiting: None,
             pauses: Pauses::default(),
@@ -70,7 +85,23 @@ impl Down {
         }
     }
 
-    /// True when the client cannot read a message of this size.
+    /// Begins to send a frame, compressed if it has that form. `size` is that of [`Outgoing::size`].
+    fn begin(&mut self, frame: Document, size: usize) {
+        let compression = self.compression.as_deref();
+        let compressed = compression.and_then(|compression| message::compressed(&frame, compression));
+        let n_compressed = compressed.as_ref().and_then(Document::n_bytes);
+        let size = n_compressed.map_or(size, |n_bytes| n_bytes.min(OF_PIECE));
+        let (frame, hold) = (compressed.unwrap_or(frame), Hold::new(&self.connection, size));
+        let texts = frame.kept_texts().iter().map(|text| hold.share(text.clone()));
+        self.sending = Some(Sending {
+            _texts: texts.collect(),
+            _hold: hold,
+            unsent: (self.connection.unread_messages).count(frame.n_bytes().unwrap_or(size)),
+            pieces: frame.into_pieces(),
+        });
+    }
+
+    /// True when the client cannot read a message of this size. Its limit also applies to the unpacked message.
     fn is_too_long(&self, n_bytes: usize) -> bool {
         if n_bytes <= MESSAGE_OF_ALL {
             return false;
@@ -129,7 +160,7 @@ impl http_body::Body for Down {
         let this = self.get_mut();
         ready!(this.pauses.poll(context));
         loop {
-            if let Some((pieces, _, unsent)) = &mut this.sending {
+            if let Some(Sending { pieces, unsent, .. }) = &mut this.sending {
                 if let Some(piece) = pieces.next() {
                     unsent.sent(piece.len());
                     this.pauses.wrote(piece.len());
@@ -154,8 +185,8 @@ impl http_body::Body for Down {
                 let trailers = message::failure(&Status::new(code.into(), text));
                 return Poll::Ready(Some(Ok(Frame::trailers(trailers))));
             }
-            match message.and_then(|message| crate::grpc::outgoing_messages::encode(message, &this.transport))
-            {
+            let coding = this.compression.as_ref().map_or(Coding::Plain, |_| Coding::Gzip);
+            match message.and_then(|message| outgoing_messages::encode(message, &this.transport, coding)) {
                 Some(message) => {
                     let frame = message.into_frame();
                     if let Some((service, request_id, changed)) = push {
@@ -166,12 +197,7 @@ impl http_body::Body for Down {
                         }
                         this.exec.node().pushes.left(PushWay::Grpc, changed, now);
                     }
-                    let hold = Hold::new(&this.connection, size);
-                    let unsent = this
-                        .connection
-                        .unread_messages
-                        .count(frame.n_bytes().unwrap_or(size));
-                    this.sending = Some((frame.into_pieces(), hold, unsent));
+                    this.begin(frame, size);
                 }
                 None => {
                     this.is_ended = true;

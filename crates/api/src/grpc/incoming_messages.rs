@@ -16,7 +16,7 @@ use crate::http::request::body::RequestBody;
 
 /// Bytes before each message: a flag for compression, and the length.
 const PREFIX: usize = 5;
-const ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
+pub(super) const ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
 const ACCEPT_ENCODING: HeaderName = HeaderName::from_static("grpc-accept-encoding");
 
 /// Why the messages of a call cannot be read.

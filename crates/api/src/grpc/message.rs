@@ -10,8 +10,12 @@ use rollcall_wire::grpc::payload::{ERROR_TYPE, RequestType};
 use rollcall_wire::json;
 use smol_str::SmolStr;
 
+use crate::grpc::incoming_messages::ENCODING;
+use crate::list_compression::ListCompression;
 use crate::status_codes::GrpcFailure;
 
+/// Bytes before each message: the flag for compression, and the length.
+const PREFIX: usize = 5;
 /// Number of the field `metadata` of an envelope.
 const METADATA: u32 = 2;
 /// Number of the field `type` of the metadata.
@@ -102,6 +106,30 @@ impl Message {
     pub fn into_response(self) -> Response<Body> {
         of_grpc(self.into_frame().into_response(Some(success())))
     }
+
+    /// The same, compressed if the body has a compressed list.
+    pub(crate) fn into_shortest_response(self, compression: &ListCompression) -> Response<Body> {
+        let frame = self.into_frame();
+        match compressed(&frame, compression) {
+            Some(frame) => of_gzip(of_grpc(frame.into_response(Some(success())))),
+            None => of_grpc(frame.into_response(Some(success()))),
+        }
+    }
+}
+
+/// The compressed form of a result of [`Message::into_frame`], if it has a compressed list.
+pub(crate) fn compressed(frame: &Document, compression: &ListCompression) -> Option<Document> {
+    let mut member = compression.member(frame, PREFIX)?;
+    let [a, b, c, d] = u32::try_from(member.n_bytes()?).ok()?.to_be_bytes();
+    member.prepend(&[1, a, b, c, d]);
+    Some(member)
+}
+
+/// The same response, whose messages may be compressed. tonic fails a call at this header unless it has announced gzip.
+pub(crate) fn of_gzip(mut response: Response<Body>) -> Response<Body> {
+    const GZIP: HeaderValue = HeaderValue::from_static("gzip");
+    response.headers_mut().insert(ENCODING, GZIP);
+    response
 }
 
 /// Length of a field of protobuf with `n_bytes` of content.

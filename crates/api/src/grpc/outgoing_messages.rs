@@ -9,6 +9,7 @@ use rollcall_runtime::outgoing::{ChangedConfiguration, Outgoing};
 use rollcall_settings::address;
 use rollcall_wire::document::Document;
 use rollcall_wire::generation::Generation;
+use rollcall_wire::gzip::Coding;
 use rollcall_wire::json;
 use rollcall_wire::service_info::{self, Header};
 
@@ -21,7 +22,7 @@ const ABILITIES: &str = concat!(
 );
 
 /// The message to send. `None` ends the stream.
-pub(crate) fn encode(outgoing: Outgoing, transport: &Transport) -> Option<Message> {
+pub(crate) fn encode(outgoing: Outgoing, transport: &Transport, coding: Coding) -> Option<Message> {
     let (type_name, body) = match outgoing {
         Outgoing::SetupAck => {
             let watch = match transport.established().map(|e| e.generation) {
@@ -34,7 +35,7 @@ pub(crate) fn encode(outgoing: Outgoing, transport: &Transport) -> Option<Messag
         }
         Outgoing::Push(push) => {
             let generation = transport.established().map(|e| e.generation).unwrap_or_default();
-            ("NotifySubscriberRequest", push_body(&push, generation))
+            ("NotifySubscriberRequest", push_body(&push, generation, coding))
         }
         Outgoing::Detect { request_id } => {
             let mut body = head(request_id);
@@ -228,7 +229,7 @@ fn fuzzy_body<K: InFuzzyMessages>(request_id: u64, message: &FuzzyMessage<K>) ->
     (type_name, body.into())
 }
 
-fn push_body(push: &Push, generation: Generation) -> Document {
+fn push_body(push: &Push, generation: Generation, coding: Coding) -> Document {
     let mut body = Document::from(head(push.request_id));
     body.reserve(1 << 10);
     body.extend_from_slice(b",\"serviceInfo\":");
@@ -240,7 +241,7 @@ fn push_body(push: &Push, generation: Generation) -> Document {
         cache: push.cache,
         generation,
     };
-    service_info::write_view(&mut body, header, &push.view, false);
+    service_info::write_view_as(&mut body, header, &push.view, false, coding);
     body.extend_from_slice(b",\"module\":\"naming\"}");
     body
 }
@@ -273,7 +274,7 @@ mod tests {
     fn sent(message: Outgoing) -> (String, String) {
         let address = SocketAddr::from(([127, 0, 0, 1], 5000));
         let transport = Transport::new(address, address, Millis(1));
-        let Some(message) = encode(message, &transport) else {
+        let Some(message) = encode(message, &transport, Coding::Plain) else {
             return Default::default();
         };
         assert_eq!(message.sender, "127.0.0.1");

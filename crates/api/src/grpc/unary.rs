@@ -20,6 +20,7 @@ use rollcall_runtime::executor::Executor;
 use rollcall_wire::generation::Generation;
 use rollcall_wire::grpc::lenient_json;
 use rollcall_wire::grpc::payload::{self, RequestType};
+use rollcall_wire::gzip::Coding;
 use rollcall_wire::pb::Payload;
 
 use crate::grpc::credentials;
@@ -41,6 +42,7 @@ use crate::grpc::handler::subscribe::SubscribeServiceRequest;
 use crate::grpc::handler::{Answer, Context, Reply, Request, server_check};
 use crate::grpc::message::Message;
 use crate::grpc::request_metrics::GrpcCalls;
+use crate::list_compression::ListCompression;
 use crate::request_source;
 use crate::status_codes::{GrpcFailure, left_out, text_in_v3};
 
@@ -53,6 +55,7 @@ pub struct Unary {
     exec: Executor,
     app: Application,
     calls: Arc<GrpcCalls>,
+    compression: Arc<ListCompression>,
     metadata_limit: usize,
 }
 
@@ -62,10 +65,20 @@ impl Unary {
         let exec = app.executor().clone();
         Unary {
             calls: GrpcCalls::start(exec.sources()),
+            compression: Arc::default(),
             exec,
             app,
             metadata_limit,
         }
+    }
+
+    /// The same service with this rule for long lists.
+    pub(crate) fn with_compression(self, compression: Arc<ListCompression>) -> Self {
+        Unary { compression, ..self }
+    }
+
+    pub(crate) fn compression(&self) -> &ListCompression {
+        &self.compression
     }
 
     /// The limits of the node.
@@ -75,12 +88,22 @@ impl Unary {
 
     /// Answers a request from `transport`.
     pub async fn answer_to(&self, transport: &Transport, payload: &Payload) -> Message {
+        self.answer_as(transport, payload, Coding::Plain).await
+    }
+
+    /// Does the same for a call that takes lists in this coding.
+    pub(crate) async fn answer_as(
+        &self,
+        transport: &Transport,
+        payload: &Payload,
+        coding: Coding,
+    ) -> Message {
         let request_type = RequestType::of(payload::type_name(payload));
         let began = self.exec.clock().fine();
         let record = RequestRecord::new(request_source::of_grpc(transport), "", request_type.name());
         let mut observed = Observation::begin(&self.app, record, began);
         let answer = self
-            .answer(transport, request_type, payload, &mut observed.record)
+            .answer(transport, request_type, payload, coding, &mut observed.record)
             .await;
         let ended = self.exec.clock().fine();
         let error_code = answer.as_ref().err().map_or(0, |failure| failure.error_code);
@@ -126,6 +149,7 @@ impl Unary {
         transport: &Transport,
         request_type: RequestType,
         payload: &Payload,
+        coding: Coding,
         record: &mut RequestRecord<'_>,
     ) -> Answer {
         let limits = self.exec.node().limits();
@@ -135,7 +159,8 @@ impl Unary {
         )?;
         macro_rules! serve {
             ($request:ident) => {
-                self.serve::<$request<'_>>(transport, payload, record).await
+                self.serve::<$request<'_>>(transport, payload, coding, record)
+                    .await
             };
         }
         match request_type {
@@ -187,6 +212,7 @@ impl Unary {
         &self,
         transport: &Transport,
         payload: &'a Payload,
+        coding: Coding,
         record: &mut RequestRecord<'_>,
     ) -> Answer {
         let (exec, name) = (&self.exec, payload::type_name(payload));
@@ -235,7 +261,7 @@ impl Unary {
                 .await
                 .inspect_err(note);
         }
-        let reply: Result<Reply, _> = request?.handle(&context).map(Into::into);
+        let reply: Result<Reply, _> = request?.handle_as(&context, coding).map(Into::into);
         let answer = match reply {
             Ok(reply) => reply.answer().await,
             Err(failure) => Err(failure),

@@ -13,6 +13,7 @@ use crate::http::request::cors_and_csrf::BrowserRules;
 use crate::http::request::name_and_metadata_checks::Checked;
 use crate::http::request::params::Params;
 use crate::http::request_metrics::HttpCalls;
+use crate::list_compression::ListCompression;
 use crate::status_codes::HttpFailure;
 
 /// The HTTP service. Clones are cheap.
@@ -35,6 +36,7 @@ struct Service {
     application: Application,
     settings: HttpSettings,
     calls: Arc<HttpCalls>,
+    compression: Arc<ListCompression>,
 }
 
 /// Settings of the HTTP service.
@@ -63,9 +65,20 @@ pub struct HttpSettings {
 impl HttpApp {
     /// Creates the HTTP service.
     pub fn new(application: Application, settings: HttpSettings) -> Self {
+        Self::with_compression(application, settings, true)
+    }
+
+    /// Does the same with a value of the setting `compress_lists`. The gRPC services beside this one follow it too.
+    pub fn with_compression(
+        application: Application,
+        settings: HttpSettings,
+        compresses_lists: bool,
+    ) -> Self {
+        let sources = application.executor().sources();
         HttpApp {
             service: OpaqueArc::new(Service {
-                calls: HttpCalls::start(application.executor().sources()),
+                calls: HttpCalls::start(sources),
+                compression: ListCompression::start(compresses_lists, sources),
                 application,
                 settings,
             }),
@@ -109,6 +122,11 @@ impl HttpApp {
     /// Metrics of requests.
     pub(super) fn calls(&self) -> &HttpCalls {
         &self.service.calls
+    }
+
+    /// The rule for long lists.
+    pub(crate) fn compression(&self) -> &Arc<ListCompression> {
+        &self.service.compression
     }
 
     /// The settings.

@@ -341,6 +341,9 @@ impl HttpApp {
         if route.is_about_configurations() {
             params.set_headers(parts.headers.clone());
         }
+        if route.lists_instances() && headers::takes_gzip(&parts.headers) {
+            params.set_gzip_agent(headers::agent(&parts.headers));
+        }
         // The response of a node that is cut off to a heartbeat depends on the client.
         let is_cut_off = !self.exec().node().is_confirmed();
         if route.is_about_configurations() || params.has(udp_poll::port_name(route.api)) || is_cut_off {

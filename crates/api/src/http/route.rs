@@ -38,6 +38,7 @@ pub struct PathKind {
     is_template: bool,
     is_about_configurations: bool,
     has_specifications: bool,
+    lists_instances: bool,
 }
 
 impl PathKind {
@@ -45,6 +46,7 @@ impl PathKind {
     pub const fn of(path: &str) -> Self {
         PathKind {
             is_template: find(path, "{").is_some(),
+            lists_instances: find(path, "/ns/instance/list").is_some(),
             has_specifications: find(path, "/ai/").is_some(),
             is_about_configurations: find(path, "/cs/").is_some()
                 || matches!(find(path, "/rollcall/configuration"), Some(0)),
@@ -122,6 +124,11 @@ impl Route {
     /// True for requests about configurations. Their handlers read headers, files and documents, too.
     pub fn is_about_configurations(&self) -> bool {
         self.kind.is_about_configurations
+    }
+
+    /// True for the lists of instances, which may be compressed.
+    pub(crate) fn lists_instances(&self) -> bool {
+        self.kind.lists_instances
     }
 
     /// True when `Authorization: Basic` counts as a login. As in Nacos, this holds only for the targets of Prometheus.

@@ -26,6 +26,7 @@ use rollcall_node::{NodeError, Subject, Verb};
 use rollcall_runtime::executor::Executor;
 use rollcall_wire::document::Document;
 use rollcall_wire::grpc::lenient_json::Text;
+use rollcall_wire::gzip::Coding;
 use serde::Deserialize;
 
 use crate::status_codes::GrpcFailure;
@@ -179,6 +180,14 @@ pub trait Request<'a>: Deserialize<'a> + Send {
     /// # Errors
     /// The refusal for the client.
     fn handle(self, context: &Context<'_>) -> Result<Self::Done, GrpcFailure>;
+
+    /// Serves the request for a call that takes lists in this coding. Only requests for lists depend on it.
+    ///
+    /// # Errors
+    /// The refusal for the client.
+    fn handle_as(self, context: &Context<'_>, _coding: Coding) -> Result<Self::Done, GrpcFailure> {
+        self.handle(context)
+    }
 }
 
 /// Namespace, name and group of a request, as sent.

@@ -5,6 +5,7 @@ use rollcall_node::{Subject, Verb};
 use rollcall_wire::document::Document;
 use rollcall_wire::grpc::lenient_json::{Bool, Int, Text, object};
 use rollcall_wire::grpc::payload::{OK_HEAD, OK_TAIL};
+use rollcall_wire::gzip::Coding;
 use rollcall_wire::service_info::{self, Header};
 
 use super::{Answer, Context, Names, Request, sent};
@@ -45,8 +46,12 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
         self.names().subject()
     }
 
-    /// Answers with the list. For an unknown service, or without name or group, the list is empty.
     fn handle(self, context: &Context<'_>) -> Answer {
+        self.handle_as(context, Coding::Plain)
+    }
+
+    /// Answers with the list. For an unknown service, or without name or group, the list is empty.
+    fn handle_as(self, context: &Context<'_>, coding: Coding) -> Answer {
         let names = self.names();
         names.check()?;
         limits::check_clusters(self.clusters.as_str())?;
@@ -78,7 +83,7 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
         match answer {
             Some(answer) => {
                 header.last_ref_time = answer.last_ref_time;
-                service_info::write_view(&mut out, header, &answer.view, self.healthy_only.0);
+                service_info::write_view_as(&mut out, header, &answer.view, self.healthy_only.0, coding);
             }
             None => service_info::write_empty(&mut out, header),
         }

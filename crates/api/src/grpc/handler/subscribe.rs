@@ -5,6 +5,7 @@ use rollcall_node::{Subject, Verb};
 use rollcall_wire::document::Document;
 use rollcall_wire::grpc::lenient_json::{Bool, Text, object};
 use rollcall_wire::grpc::payload::{OK_HEAD, OK_TAIL};
+use rollcall_wire::gzip::Coding;
 use rollcall_wire::service_info::{self, Header};
 
 use super::{Answer, Context, Names, Request, sent};
@@ -50,8 +51,12 @@ impl<'a> Request<'a> for SubscribeServiceRequest<'a> {
         self.names().subject()
     }
 
-    /// Starts or ends the subscription, and answers with the list.
     fn handle(self, context: &Context<'_>) -> Answer {
+        self.handle_as(context, Coding::Plain)
+    }
+
+    /// Starts or ends the subscription, and answers with the list.
+    fn handle_as(self, context: &Context<'_>, coding: Coding) -> Answer {
         let names = self.names();
         names.check()?;
         limits::check_clusters(self.clusters.as_str())?;
@@ -79,7 +84,7 @@ impl<'a> Request<'a> for SubscribeServiceRequest<'a> {
             cache: answer.cache,
             generation: context.connection.generation,
         };
-        service_info::write_view(&mut out, header, &answer.view, false);
+        service_info::write_view_as(&mut out, header, &answer.view, false, coding);
         out.extend_from_slice(OK_TAIL);
         Ok(out)
     }

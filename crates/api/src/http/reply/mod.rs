@@ -4,7 +4,7 @@ mod error_page;
 
 use axum::body::Body;
 use bytes::Bytes;
-use http::header::{ALLOW, CACHE_CONTROL, CONTENT_TYPE, PRAGMA, RETRY_AFTER};
+use http::header::{ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, PRAGMA, RETRY_AFTER, VARY};
 use http::{HeaderValue, Response, StatusCode};
 use rollcall_core::{Metrics, Millis};
 use rollcall_platform::metrics::text::{self, Form};
@@ -14,6 +14,7 @@ use rollcall_wire::json;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::list_compression::ListCompression;
 use crate::status_codes::{Code, HttpFailure, HttpForm, text_in_v3};
 
 const RESULT: &[u8] = b"{\"code\":0,\"message\":\"success\",\"data\":";
@@ -98,6 +99,22 @@ impl Reply {
         }
     }
 
+    /// The same reply, as gzip if it has a compressed list.
+    #[inline]
+    pub(crate) fn shortest(self, compression: &ListCompression) -> Self {
+        let Reply::Json(document) = &self else {
+            return self;
+        };
+        let Some(member) = compression.member(document, 0) else {
+            return self;
+        };
+        let mut response = with_type(member.into_response(None), JSON);
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_ENCODING, GZIP);
+        headers.insert(VARY, CHOOSE_GZIP);
+        Reply::Whole(response)
+    }
+
     /// An error of v1 and v2 with the HTTP status 200. Only the code shows that it is an error.
     pub fn core_failure(code: u32, message: &str) -> Self {
         Reply::bare(&json!({"code": code, "message": message, "data": Value::Null}))
@@ -119,6 +136,9 @@ const TEXT_PLAIN: HeaderValue = HeaderValue::from_static("text/plain;charset=UTF
 const TEXT_HTML: HeaderValue = HeaderValue::from_static("text/html;charset=UTF-8");
 const HTML_PAGE: HeaderValue = HeaderValue::from_static("text/html;charset=utf-8");
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
+const GZIP: HeaderValue = HeaderValue::from_static("gzip");
+/// The headers by which a client gets gzip. A cache may give a plain list to anybody.
+const CHOOSE_GZIP: HeaderValue = HeaderValue::from_static("Accept-Encoding, User-Agent, Client-Version");
 const JSON_LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const ACTUATOR: HeaderValue = HeaderValue::from_static("application/vnd.spring-boot.actuator.v3+json");
 

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use http::HeaderMap;
-use http::header::{AsHeaderName, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
+use http::header::{ACCEPT_ENCODING, AsHeaderName, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
 
 use crate::status_codes::HttpFailure;
 
@@ -27,14 +27,18 @@ pub fn content_type(headers: &HeaderMap) -> Result<Option<&str>, HttpFailure> {
 
 /// True when `Accept-Encoding` allows gzip.
 pub(crate) fn takes_gzip(request: &HeaderMap) -> bool {
-    items_from_last(request, "accept-encoding").any(|item| {
-        let item = String::from_utf8_lossy(item).to_ascii_lowercase();
-        let (coding, weight) = item.split_once(';').unwrap_or((&item, "q=1"));
-        let weight = weight
-            .trim()
-            .strip_prefix("q=")
-            .and_then(|number| number.parse::<f32>().ok());
-        coding.trim() == "gzip" && weight.is_some_and(|weight| weight > 0.0)
+    let is_above_zero = |weight: &[u8]| match weight.trim_ascii() {
+        [b'q' | b'Q', b'=', number @ ..] => String::from_utf8_lossy(number)
+            .parse()
+            .is_ok_and(|q: f32| q > 0.0),
+        _ => false,
+    };
+    let lines = request.get_all(ACCEPT_ENCODING).iter();
+    let mut items = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b','));
+    items.any(|item| {
+        let mut parts = item.splitn(2, |byte| *byte == b';');
+        let coding = parts.next().unwrap_or_default().trim_ascii();
+        coding.eq_ignore_ascii_case(b"gzip") && parts.next().is_none_or(is_above_zero)
     })
 }
 

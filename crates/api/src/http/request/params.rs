@@ -36,6 +36,7 @@ pub struct Params {
     api: Api,
     missing_text: MissingText,
     caller: Option<Caller>,
+    gzip_agent: Option<Box<[u8]>>,
     sender: Sender,
     /// What the handler has changed, if the request stands in the audit log.
     changes: Option<Arc<Mutex<Vec<Changed>>>>,
@@ -194,6 +195,16 @@ impl Params {
     /// The sender of the request, if the handler needs it.
     pub fn caller(&self) -> Option<&Caller> {
         self.caller.as_ref()
+    }
+
+    /// Notes name and version of a client whose `Accept-Encoding` allows gzip.
+    pub(crate) fn set_gzip_agent(&mut self, agent: &[u8]) {
+        self.gzip_agent = Some(agent.into());
+    }
+
+    /// Name and version of the client, if it asks for a list and allows gzip.
+    pub(crate) fn gzip_agent(&self) -> Option<&[u8]> {
+        self.gzip_agent.as_deref()
     }
 
     /// Notes the admitted caller.

@@ -290,10 +290,12 @@ pub(crate) fn list(
             Generation::of_http_client(&caller.agent)
         }),
     };
-    Ok(Reply::data(params.api(), |out| {
+    let coding = app.compression().of_agent(params.gzip_agent(), &answer.view);
+    let reply = Reply::data(params.api(), |out| {
         out.reserve(service_info::capacity_for(&answer.view));
-        service_info::write_view(out, header, &answer.view, healthy_only);
-    }))
+        service_info::write_view_as(out, header, &answer.view, healthy_only, coding);
+    });
+    Ok(reply.shortest(app.compression()))
 }
 
 /// GET statuses: the rows of a service as `ip:port_healthy`. The parameter `key` has the service as

@@ -44,9 +44,11 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         clusters: Some(&clusters),
         healthy_only: false,
     };
-    Ok(Reply::data(params.api(), |out| {
+    let coding = app.compression().of_agent(params.gzip_agent(), &view);
+    let reply = Reply::data(params.api(), |out| {
         out.push(b'[');
-        service_info::write_hosts(out, &view, &selection);
+        service_info::write_hosts_as(out, &view, &selection, coding);
         out.push(b']');
-    }))
+    });
+    Ok(reply.shortest(app.compression()))
 }
