@@ -6,10 +6,12 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
 
 use crate::error::{Error, Result};
+use crate::transport::gzip;
 use crate::transport::network::too_large;
 
 /// The flag for compression, and the length.
 pub(crate) const PREFIX_BYTES: usize = 5;
+const MALFORMED: &str = "a gRPC message is malformed";
 
 #[derive(Clone, PartialEq, Message)]
 struct Payload {
@@ -71,7 +73,8 @@ pub(crate) fn encode(
     frame.freeze()
 }
 
-/// Splits a body into messages. Skips one that is too large without keeping it, so that the stream goes on.
+/// Splits a body into messages. Skips one that is too large without keeping it, so that the stream goes on. The limit also
+/// applies to the unpacked form of a compressed message.
 pub(crate) struct Decoder {
     buffer: BytesMut,
     n_to_skip: usize,
@@ -115,22 +118,55 @@ impl Decoder {
             // Releases the memory of a large message.
             self.buffer = BytesMut::new();
         }
-        Some(match Payload::decode(frame) {
-            Ok(Payload {
-                metadata: Some(metadata),
-                body: Some(body),
-            }) if is_compressed == 0 => Ok(Received {
-                kind: metadata.kind,
-                json: body.value,
-            }),
-            _ => Err(Error::bad_response("a gRPC message is malformed")),
+        Some(match is_compressed {
+            0 => decode(frame),
+            1 => gzip::unpack(&frame, self.limit).and_then(decode),
+            _ => Err(Error::bad_response(MALFORMED)),
         })
+    }
+}
+
+fn decode(message: Bytes) -> Result<Received> {
+    match Payload::decode(message) {
+        Ok(Payload {
+            metadata: Some(metadata),
+            body: Some(body),
+        }) => Ok(Received {
+            kind: metadata.kind,
+            json: body.value,
+        }),
+        _ => Err(Error::bad_response(MALFORMED)),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::Read;
+
     use super::*;
+
+    #[test]
+    fn a_compressed_message_may_unpack_to_the_limit_and_the_stream_outlives_a_bad_one() {
+        let plain = |n_bytes| encode("A", &"x".repeat(n_bytes).into(), "", &[]);
+        let compressed = |n_bytes| {
+            let (message, mut member) = (plain(n_bytes).slice(PREFIX_BYTES..), Vec::new());
+            let mut encoder = flate2::read::GzEncoder::new(&message[..], flate2::Compression::best());
+            encoder.read_to_end(&mut member).unwrap();
+            [&[1][..], &(member.len() as u32).to_be_bytes(), &member].concat()
+        };
+        let limit = plain(5_000).len() - PREFIX_BYTES;
+        let mut wrong_checksum = compressed(10);
+        *wrong_checksum.iter_mut().nth_back(5).unwrap() ^= 1;
+        let mut decoder = Decoder::new(limit);
+        let mut read = |frame: &[u8]| {
+            decoder.push(frame);
+            decoder.pop().unwrap().map(|message| message.json.len())
+        };
+        assert_eq!(read(&compressed(5_000)), Ok(5_002));
+        assert_eq!(read(&compressed(5_001)), Err(too_large(limit)));
+        assert!(read(&wrong_checksum).is_err());
+        assert_eq!(read(&plain(1)), Ok(3));
+    }
 
     #[test]
     fn a_message_above_the_limit_is_skipped_in_chunks_of_any_size() {

@@ -210,6 +210,7 @@ impl GrpcConnection {
         let head = http::Request::post(format!("{}{path}", self.base_url))
             .header("content-type", "application/grpc")
             .header("te", "trailers")
+            .header("grpc-accept-encoding", "gzip")
             .body(())
             .map_err(Error::unreachable)?;
         let mut sender = self.sender.clone().ready().await.map_err(lost)?;

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
+use http::header::CONTENT_ENCODING;
 use http::response::Parts;
 use http::{Method, StatusCode};
 use http_body_util::Full;
@@ -14,6 +15,7 @@ use serde::Deserialize;
 use crate::error::{Error, Result};
 use crate::machine::{Request, Response, Server, Topic, Value};
 use crate::transport::conditions::ConditionSupport;
+use crate::transport::gzip;
 use crate::transport::http_messages::{self, Outgoing, Pairs};
 use crate::transport::network::{HttpClient, Network, broken, http_client, read_body};
 use crate::wire::{Number, error_of, parse};
@@ -192,7 +194,12 @@ impl HttpApi {
             .await
             .map_err(|error| broken(&error))?
             .into_parts();
-        Ok((head, read_body(body, self.max_response_bytes).await?.to_bytes()))
+        let mut body = read_body(body, self.max_response_bytes).await?.to_bytes();
+        let coding = head.headers.get(CONTENT_ENCODING);
+        if coding.is_some_and(|name| name.as_bytes().eq_ignore_ascii_case(b"gzip")) {
+            body = gzip::unpack(&body, self.max_response_bytes)?;
+        }
+        Ok((head, body))
     }
 }
 

@@ -157,9 +157,11 @@ impl Namespace<'_> {
     }
 
     fn list(&self, service: &ServiceName, udp_address: Option<SocketAddr>) -> Outgoing {
-        let list = self
+        let mut list = self
             .service(Method::GET, "/v1/ns/instance/list", service)
             .query("healthyOnly", false);
+        // Only for lists, so that no proxy compresses the secrets in a configuration.
+        list.headers.push(("Accept-Encoding", "gzip".into()));
         match udp_address {
             Some(address) => list
                 .query("clientIP", address.ip())

@@ -4,6 +4,7 @@ mod conditions;
 mod frames;
 mod grpc;
 mod grpc_messages;
+mod gzip;
 pub(crate) mod host_lookup;
 mod http_api;
 mod http_messages;

@@ -1,10 +1,8 @@
 //! Receives and acknowledges the UDP pushes for subscribers over HTTP.
 
-use std::io::Read;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use flate2::read::GzDecoder;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::net::UdpSocket;
@@ -14,6 +12,7 @@ use tracing::{debug, warn};
 
 use crate::error::{Error, Result};
 use crate::machine::{Input, LinkId, Push, Topic};
+use crate::transport::gzip;
 use crate::transport::network::too_large;
 use crate::wire::{ServiceInfo, parse};
 
@@ -67,13 +66,10 @@ pub(crate) async fn listen(
 }
 
 fn decode(bytes: &[u8], limit: usize, is_trusted: bool) -> Result<(Push, i64)> {
-    let mut inflated = Vec::new();
+    let inflated;
     let json = if bytes.starts_with(&GZIP_MAGIC) {
-        GzDecoder::new(bytes)
-            .take(limit as u64 + 1)
-            .read_to_end(&mut inflated)
-            .map_err(Error::bad_response)?;
-        &inflated
+        inflated = gzip::unpack(bytes, limit)?;
+        &inflated[..]
     } else {
         bytes
     };

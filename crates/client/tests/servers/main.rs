@@ -7,6 +7,7 @@ mod files;
 mod hostile;
 mod integrations;
 mod logins;
+mod long_lists;
 mod mock;
 mod outages;
 mod recordings;
