@@ -63,14 +63,27 @@ fn is_invisible(character: char) -> bool {
 pub struct Escaping<W>(pub W);
 
 impl<W: Write> Write for Escaping<W> {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        text.chars().try_for_each(|character| match character {
+    fn write_str(&mut self, mut text: &str) -> fmt::Result {
+        // Each line of the audit log passes here, so runs of printable ASCII are copied whole.
+        while let Some(at) = text.bytes().position(|byte| !matches!(byte, b' '..=b'~')) {
+            let (run, rest) = text.split_at(at);
+            self.0.write_str(run)?;
+            let mut rest = rest.chars();
+            rest.next()
+                .map_or(Ok(()), |character| self.write_char(character))?;
+            text = rest.as_str();
+        }
+        self.0.write_str(text)
+    }
+
+    fn write_char(&mut self, character: char) -> fmt::Result {
+        match character {
             '\n' => self.0.write_str("\\n"),
             '\r' => self.0.write_str("\\r"),
             '\t' => self.0.write_str("\\t"),
             _ if steers(character) => write!(self.0, "\\u{:04x}", u32::from(character)),
             _ => self.0.write_char(character),
-        })
+        }
     }
 }
 
