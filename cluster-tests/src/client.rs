@@ -183,12 +183,15 @@ impl Client {
     /// # Errors
     /// The node refuses the connection.
     pub async fn connect_with(address: SocketAddr, options: ClientOptions) -> Result<Self> {
-        timeout(
-            speed::deadline(CALL_TIMEOUT),
-            Self::connect_now(address, options, None),
-        )
-        .await
-        .context("no setup in time")?
+        Self::connect_in_time(address, options, None, false).await
+    }
+
+    /// The same for a client that announces gzip, as the SDKs for Java and Python do.
+    ///
+    /// # Errors
+    /// As [`Client::connect_with`].
+    pub async fn connect_with_gzip(address: SocketAddr, options: ClientOptions) -> Result<Self> {
+        Self::connect_in_time(address, options, None, true).await
     }
 
     /// Connects as a client that says that it is at `ip`.
@@ -196,17 +199,30 @@ impl Client {
     /// # Errors
     /// As [`Client::connect_with`].
     pub async fn connect_as(address: SocketAddr, ip: &str) -> Result<Self> {
-        timeout(
-            speed::deadline(CALL_TIMEOUT),
-            Self::connect_now(address, ClientOptions::default(), Some(ip)),
-        )
-        .await
-        .context("no setup in time")?
+        Self::connect_in_time(address, ClientOptions::default(), Some(ip), false).await
     }
 
-    async fn connect_now(address: SocketAddr, options: ClientOptions, ip: Option<&str>) -> Result<Self> {
+    pub(crate) async fn connect_in_time(
+        address: SocketAddr,
+        options: ClientOptions,
+        ip: Option<&str>,
+        takes_gzip: bool,
+    ) -> Result<Self> {
+        let connecting = Self::connect_now(address, options, ip, takes_gzip);
+        timeout(speed::deadline(CALL_TIMEOUT), connecting)
+            .await
+            .context("no setup in time")?
+    }
+
+    async fn connect_now(
+        address: SocketAddr,
+        options: ClientOptions,
+        ip: Option<&str>,
+        takes_gzip: bool,
+    ) -> Result<Self> {
         let window = (!options.reads).then_some(SMALL_WINDOW);
         let connection = Arc::new(Connection::open_with_window(address, window).await?);
+        connection.gzip().announce(takes_gzip);
         let check = connection
             .send("ServerCheckRequest", &json!({}))
             .await?

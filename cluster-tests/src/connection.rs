@@ -5,7 +5,7 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::task::{Context as TaskContext, Poll};
 
 use anyhow::{Context, Result, ensure};
@@ -18,6 +18,8 @@ use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinHandle};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Streaming;
+
+use crate::gzip::Gzip;
 
 use pb::bi_request_stream_client::BiRequestStreamClient;
 use pb::request_client::RequestClient;
@@ -159,7 +161,7 @@ impl Connection {
         let task = tokio::spawn(connection).abort_handle();
         let origin = format!("http://{address}").parse()?;
         Ok(Connection {
-            wire: Wire(sender),
+            wire: Wire(sender, Arc::default()),
             origin,
             local,
             task,
@@ -170,6 +172,11 @@ impl Connection {
     /// Sends this token with each later call whose answer is read. A connection keeps its first token.
     pub fn use_token(&self, token: &str) {
         self.token.get_or_init(|| token.to_owned());
+    }
+
+    /// Whether calls announce gzip, and what they have got.
+    pub fn gzip(&self) -> &Gzip {
+        &self.wire.1
     }
 
     /// The local address of the connection.
@@ -301,10 +308,10 @@ impl Drop for SilentStream {
 
 /// The connection in the form that tonic needs.
 #[derive(Clone, Debug)]
-struct Wire(SendRequest<tonic::body::Body>);
+struct Wire(SendRequest<tonic::body::Body>, Arc<Gzip>);
 
 impl tower::Service<http::Request<tonic::body::Body>> for Wire {
-    type Response = http::Response<hyper::body::Incoming>;
+    type Response = http::Response<tonic::body::Body>;
     type Error = hyper::Error;
     type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Self::Error>> + Send>>;
 
@@ -312,7 +319,14 @@ impl tower::Service<http::Request<tonic::body::Body>> for Wire {
         self.0.poll_ready(task)
     }
 
-    fn call(&mut self, request: http::Request<tonic::body::Body>) -> Self::Future {
-        Box::pin(self.0.send_request(request))
+    fn call(&mut self, mut request: http::Request<tonic::body::Body>) -> Self::Future {
+        let gzip = self.1.announce_in(&mut request);
+        let response = self.0.send_request(request);
+        Box::pin(async move {
+            Ok(match gzip {
+                Some(gzip) => gzip.unpacked(response.await?),
+                None => response.await?.map(tonic::body::Body::new),
+            })
+        })
     }
 }

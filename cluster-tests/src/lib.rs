@@ -32,6 +32,7 @@
 //! | [`client_program`] | an official SDK as a child process |
 //! | [`flood`], [`cpu_quota`] | more queries than a node with little CPU time can serve |
 //! | [`connection`], [`client`], [`sdk`] | gRPC: a connection, a client on it, a client that reconnects as SDKs do |
+//! | [`gzip`] | gRPC calls that announce gzip; a strict decoder |
 //! | [`applications`] | what applications with each official SDK would hold after the same pushes |
 //! | [`address_server`] | an HTTP server that gives nodes the member list |
 //! | [`configuration_listener`] | gRPC: a client that always has the newest text of its configurations |
@@ -64,6 +65,7 @@ pub mod daemon;
 pub mod earlier_release;
 pub mod faulty_disk;
 pub mod flood;
+pub mod gzip;
 pub mod http;
 pub mod http2_frames;
 pub mod identity_providers;

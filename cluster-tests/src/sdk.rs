@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::applications::{Applications, Hosts, Message};
-use crate::client::Client;
+use crate::client::{Client, ClientOptions};
 use crate::model::{Instance, List, Service};
 use crate::ports::GRPC_OFFSET;
 use crate::speed;
@@ -57,6 +57,7 @@ struct Habits {
     token: Option<String>,
     /// The address that the client states.
     ip: String,
+    takes_gzip: bool,
 }
 
 impl Habits {
@@ -67,6 +68,7 @@ impl Habits {
             health_timeout: speed::deadline(HEALTH_CHECK),
             token: token.map(str::to_owned),
             ip: "127.0.0.1".into(),
+            takes_gzip: false,
         }
     }
 }
@@ -119,6 +121,17 @@ impl SdkClient {
         let habits = Habits {
             backoff,
             ip: ip.into(),
+            ..Habits::patient(Some(token))
+        };
+        Self::connect(servers, 0, habits).await
+    }
+
+    /// As [`SdkClient::start_as`], for a client that announces gzip.
+    pub async fn start_with_gzip(servers: Vec<SocketAddr>, ip: &str, token: &str, backoff: Duration) -> Self {
+        let habits = Habits {
+            backoff,
+            ip: ip.into(),
+            takes_gzip: true,
             ..Habits::patient(Some(token))
         };
         Self::connect(servers, 0, habits).await
@@ -202,6 +215,12 @@ impl SdkClient {
             current.addresses()
         );
         Ok(())
+    }
+
+    /// The number of compressed messages in the current session, if there is one.
+    pub fn n_compressed(&self) -> Option<usize> {
+        let current = self.shared.current.borrow();
+        Some(current.as_ref()?.client.connection().gzip().n_messages())
     }
 
     /// The server of the current session, if there is one.
@@ -298,7 +317,9 @@ impl Shared {
 
     /// Runs one session, from its connection to its end. Returns the next server if the node named one.
     async fn serve(&self, server: SocketAddr) -> Result<Option<SocketAddr>> {
-        let client = Arc::new(Client::connect_as(server, &self.habits.ip).await?);
+        let (ip, takes_gzip) = (Some(self.habits.ip.as_str()), self.habits.takes_gzip);
+        let client =
+            Arc::new(Client::connect_in_time(server, ClientOptions::default(), ip, takes_gzip).await?);
         if let Some(token) = &self.habits.token {
             client.connection().use_token(token);
         }

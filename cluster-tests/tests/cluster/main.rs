@@ -13,6 +13,7 @@ mod backup;
 mod bad_input;
 mod beats;
 mod complete_lists;
+mod compressed_lists;
 mod config;
 #[cfg(feature = "extended")]
 mod configuration_cache;

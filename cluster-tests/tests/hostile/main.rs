@@ -3,6 +3,7 @@
 
 mod browsers;
 mod callers;
+mod compressed_lists;
 mod configurations;
 mod dns;
 mod filters;

@@ -261,6 +261,10 @@ impl Site {
         SdkClient::start_as(self.servers(first), ip, &self.login_token, secs(2)).await
     }
 
+    pub(super) async fn gzip_reader(&self, first: usize) -> SdkClient {
+        SdkClient::start_with_gzip(self.servers(first), CALLER, &self.login_token, secs(2)).await
+    }
+
     pub(super) fn listener(&self, first: usize, ip: &str, data_id: &str) -> ConfigurationListener {
         let token = Some(self.machine_token.as_str());
         ConfigurationListener::start_as(self.servers(first), &[data_id.to_owned()], ip, token, secs(1))

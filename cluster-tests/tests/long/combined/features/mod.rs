@@ -38,6 +38,7 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("subscribers", readers::subscribers),
     feature!("subscriber with a cluster filter", readers::filtered),
     feature!("subscriber of a long list", readers::long_list),
+    feature!("the same with gzip", readers::compressed_list),
     feature!("UDP subscriber", readers::udp),
     feature!("DNS reader", readers::dns),
     feature!("remote subscriber", readers::remote),

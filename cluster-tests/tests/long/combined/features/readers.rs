@@ -21,6 +21,9 @@ use crate::combined::name_servers::OWN_IP;
 use crate::combined::stage::{CALLER, DNS_PORT, N_MEMBERS, Stage};
 use crate::combined::timeline::{TICK, secs, until};
 
+/// The service with the long list.
+const WIDE: &str = "wide";
+
 /// One subscriber, which begins at this node of its site.
 pub(super) async fn watch(
     stage: &Stage,
@@ -55,7 +58,7 @@ pub(super) struct Subscriber {
 }
 
 impl Subscriber {
-    pub(super) async fn watch(self, stage: &Stage, judge: &Judge<'_>, services: &[Service]) -> Result<()> {
+    pub(super) async fn watch(&self, stage: &Stage, judge: &Judge<'_>, services: &[Service]) -> Result<()> {
         self.client.filter(self.cluster.unwrap_or_default());
         for service in services {
             self.client.subscribe(service).await?;
@@ -94,7 +97,7 @@ pub(super) async fn filtered(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
 
 /// A list of several chunks. One batch stays, and a smaller one is replaced again and again.
 pub(super) async fn long_list(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
-    let services = &[Service::new("wide")];
+    let services = &[Service::new(WIDE)];
     let batches = async |network: u8, n_instances: usize, lifetime: Duration| {
         for round in 0.. {
             until(|| stage.has_power.get()).await;
@@ -123,6 +126,27 @@ pub(super) async fn long_list(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
         result = subscriber.watch(stage, judge, services) => result,
         _ = async { tokio::join!(batches(7, 400, Duration::MAX), batches(8, 20, secs(40))) } => Ok(()),
     }
+}
+
+/// Follows the service of [`long_list`], and announces gzip.
+pub(super) async fn compressed_list(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
+    let services = &[Service::new(WIDE)];
+    let subscriber = Subscriber {
+        client: stage.west.gzip_reader(stage.victim).await,
+        place: stage.failing_node().address(),
+        reader: Reader::Local,
+        cluster: None,
+        pause: secs(1),
+    };
+    // The run does not end before its connection of the time after the repair has got a compressed list.
+    let is_compressed = async {
+        judge.is_busy.set(true);
+        until(|| stage.timeline.repaired.get().is_some()).await;
+        until(|| subscriber.client.n_compressed() > Some(0)).await;
+        judge.is_busy.set(false);
+        Ok(())
+    };
+    tokio::try_join!(subscriber.watch(stage, judge, services), is_compressed).map(drop)
 }
 
 /// A client of 1.x, which polls every 10 s, and gets changes over UDP in between.
