@@ -119,10 +119,11 @@ async fn over_http_only_sdks_that_read_gzip_get_it() -> Result<()> {
     ] {
         let (_, plain) = get(node, (path, &query), "curl/8.0", "identity").await?;
         for (agent, accepted, is_gzip) in [
-            ("Nacos-Java-Client:v1.3.3", OF_SDKS, true),
+            ("Nacos-Java-Client:v1.4.2", OF_SDKS, true),
             ("Nacos-Java-Client:v3.1.1", "br, GZip ; Q=0.5", true),
             (JAVA, "gzip;q=0", false),
             (JAVA, "identity", false),
+            ("Nacos-Java-Client:v1.4.1", OF_SDKS, false),
             ("Nacos-Java-Client:v1.3.2", OF_SDKS, false),
             ("Nacos-Java-Client:v1.0.0", OF_SDKS, false),
             ("Nacos-C-Client:v1.0.21", OF_SDKS, false),

@@ -191,7 +191,7 @@ impl ClientBuilder {
     }
 
     /// The size of the largest response or push, from 1 KiB to 512 MiB. Default: 16 MiB.
-    /// A larger response is an error, and a larger push is skipped.
+    /// A larger response is an error, and a larger push is skipped. A compressed one counts with its unpacked size.
     pub fn max_response_bytes(mut self, n_bytes: usize) -> Self {
         self.max_response_bytes = n_bytes;
         self

@@ -26,7 +26,8 @@ pub struct Sdk {
     pub max_message: usize,
     /// Over gRPC it reads the field names of Nacos 3.
     pub reads_v3_names: bool,
-    /// Over HTTP it reads gzip. Java 1.3.2, C++ and early C# announce gzip too, but cannot read it.
+    /// Over HTTP it reads gzip. Java 1.3.2, C++ and early C# announce gzip too, but cannot read it. Java up to 1.4.1 finds
+    /// `Content-Encoding` only in this spelling, and the node writes names in lower case, as many proxies do.
     pub reads_gzip_over_http: bool,
     /// It throws at a list with one `ip:port` twice, and then stops reading its stream.
     pub needs_distinct_addresses: bool,
@@ -76,7 +77,7 @@ struct Row {
 static TABLE: [Row; 8] = [
     Row { name: "Nacos-Java-Client", since: [3, 0, 0], sdk: Sdk { reads_v3_names: true, reads_gzip_over_http: true, ..JAVA } },
     // Over HTTP, `rollcall-client` calls itself 1.4.7, and the client for Node.js 1.0.0.
-    Row { name: "Nacos-Java-Client", since: [1, 3, 3], sdk: Sdk { reads_gzip_over_http: true, ..JAVA } },
+    Row { name: "Nacos-Java-Client", since: [1, 4, 2], sdk: Sdk { reads_gzip_over_http: true, ..JAVA } },
     Row { name: "Nacos-Java-Client", since: [0, 0, 0], sdk: JAVA },
     Row { name: "Nacos-Go-Client", since: [2, 3, 0], sdk: GO },
     // 2.3.0 to 2.3.2 listen at once, but call themselves 2.2.7, as 2.2.9 does.
