@@ -7,7 +7,7 @@ source "$(dirname "$0")/lib.sh"
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
 other=(rust rust-tls go go-2.2 node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
-  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login)
+  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login java-{1.3.2,1.4.1,1.4.2}-login go-gzip-login)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -103,6 +103,12 @@ client() {
     node-login) client node | sed 's/=/-login=/; s/main.js$/login.js/' ;;
     java-[123]-login) maven "${1%-login}" driver.Login | sed 's/=/-login=/' ;;
     java-2.2-login) maven java-2@2.2.3 driver.Login -Dnacos.version=2.2.3 | sed "s/^[^=]*/$1/" ;;
+    java-1.?.?-login) maven "java-1@${1:5:5}" driver.Login "-Dnacos.version=${1:5:5}" | sed "s/^[^=]*/$1/" ;;
+    go-gzip-login)
+      client go >/dev/null
+      (cd "$clients/go" && GOTOOLCHAIN=local go build -mod=readonly -tags gzip -buildvcs=false -o "$target/clients/go-gzip-client" .) >&2
+      echo "$1=$target/clients/go-gzip-client --login"
+      ;;
     *) die "unknown client $1, there are: ${default[*]} ${other[*]}" ;;
   esac
 }

@@ -19,6 +19,8 @@ mod fallbacks;
 #[cfg(feature = "all")]
 mod login;
 #[cfg(feature = "all")]
+mod long_lists;
+#[cfg(feature = "all")]
 mod races;
 #[cfg(feature = "all")]
 mod rolling_restart;
