@@ -18,13 +18,34 @@ const COUNTED: [&str; 4] = [
     "Node::answered",
 ];
 
+/// The same for a publication: its request, its entry in the log, and applying that entry. The commit of the state is left out,
+/// because it runs once a second, however many publications there are.
+const OF_PUBLICATION: [&str; 4] = [
+    "ClientApp as rollcall_net::listen::App>::call::{{closure}}",
+    "record::Record::encode",
+    "files::Files::append",
+    "state::database::apply",
+];
+
 /// Which instructions count.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Scope {
     /// Those of [`COUNTED`].
     Requests,
+    /// Those of [`OF_PUBLICATION`].
+    Publications,
     /// Those of all threads.
     Process,
+}
+
+impl Scope {
+    fn functions(self) -> &'static [&'static str] {
+        match self {
+            Scope::Requests => &COUNTED,
+            Scope::Publications => &OF_PUBLICATION,
+            Scope::Process => &[],
+        }
+    }
 }
 
 /// The counter of one node.
@@ -37,13 +58,11 @@ impl Callgrind {
     /// Starts the node. It runs without counting until [`Callgrind::begin`], which is several times faster.
     pub(super) fn start(node: &Node, scope: Scope) -> Result<Self> {
         let (dir, program) = (node.dir().to_owned(), node.dir().join("callgrind.sh"));
-        let toggles = COUNTED.map(|name| format!("'--toggle-collect=*{name}'"));
-        let counted = match scope {
-            Scope::Requests => format!("--collect-atstart=no {}", toggles.join(" ")),
-            Scope::Process => String::new(),
-        };
+        // With a toggle, nothing counts at the start.
+        let toggles = scope.functions().iter();
+        let counted = String::from_iter(toggles.map(|name| format!(" '--toggle-collect=*{name}'")));
         let script = format!(
-            "#!/bin/sh\nexec valgrind --tool=callgrind --quiet --instr-atstart=no {counted} \
+            "#!/bin/sh\nexec valgrind --tool=callgrind --quiet --instr-atstart=no{counted} \
              --compress-strings=no --callgrind-out-file=counts --vgdb-prefix=\"$PWD/vgdb\" --vgdb-poll=200 \
              --fair-sched=yes ./rollcall \"$@\"\n"
         );
@@ -77,12 +96,16 @@ impl Callgrind {
     pub(super) async fn take_count(&self, number: usize, has_pushes: bool) -> Result<u64> {
         self.tell("dump").await?;
         let dump = std::fs::read_to_string(self.dir.join(format!("counts.{number}")))?;
-        for name in &COUNTED[..if has_pushes { COUNTED.len() } else { 1 }] {
+        let must_run = match self.scope {
+            Scope::Requests if !has_pushes => &COUNTED[..1],
+            scope => scope.functions(),
+        };
+        for name in must_run {
             let has_run = dump
                 .lines()
                 .any(|line| line.starts_with("fn=") && line.ends_with(name));
             ensure!(
-                has_run || self.scope == Scope::Process,
+                has_run,
                 "no function `{name}` has run: was it renamed or inlined?"
             );
         }

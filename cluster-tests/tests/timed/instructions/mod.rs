@@ -7,6 +7,7 @@ mod raw_clients;
 mod whole_process;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use cluster_tests::node::READY_WITHIN;
@@ -17,6 +18,7 @@ use serde_json::{Value, json};
 
 use self::callgrind::{Callgrind, Scope};
 use self::raw_clients::{Grpc, Http1};
+use self::whole_process::{IDLE_SECOND, PUBLICATION, count_idle_second, count_publication};
 
 const BASELINE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -24,8 +26,8 @@ const BASELINE: &str = concat!(
 );
 /// Largest allowed growth of a count, in percent.
 const TOLERANCE: u64 = 5;
-/// The same for counts of the whole process, which depend on when its timers run.
-const PROCESS_TOLERANCE: u64 = 30;
+/// The same for the idle second, which depends on when timers run.
+const IDLE_TOLERANCE: u64 = 30;
 /// Number of requests, or of pushes, whose mean is the count of a path.
 const N_COUNTED: usize = 100;
 /// Number of counts of a path. The least one is taken, because a table may grow or a timer run meanwhile.
@@ -53,7 +55,8 @@ enum Path {
     /// A read of the configuration with this number of bytes.
     GrpcRead(usize),
     HttpRead(usize),
-    Push,
+    /// A push of a list with this number of hosts.
+    Push(usize),
 }
 
 const WITHOUT_LOGIN: &[(&str, Path)] = &[
@@ -64,8 +67,16 @@ const WITHOUT_LOGIN: &[(&str, Path)] = &[
     ("HTTP list, 250 hosts", Path::HttpList(250)),
     ("HTTP register", Path::HttpRegister),
     ("HTTP light heartbeat", Path::HttpBeat),
-    ("push, 10 hosts", Path::Push),
+    ("push, 10 hosts", Path::Push(10)),
 ];
+const LONG_PUSH: &[(&str, Path)] = &[("push, 250 hosts", Path::Push(250))];
+const WITH_GZIP: &[(&str, Path)] = &[
+    ("gRPC query, 10 hosts, gzip announced", Path::GrpcQuery(10)),
+    ("gRPC query, 250 hosts, compressed", Path::GrpcQuery(250)),
+    ("HTTP list, 10 hosts, gzip announced", Path::HttpList(10)),
+    ("push, 10 hosts, gzip announced", Path::Push(10)),
+];
+const COMPRESSED_PUSH: &[(&str, Path)] = &[("push, 250 hosts, compressed", Path::Push(250))];
 const FILTERED: &[(&str, Path)] = &[
     ("gRPC query, 250 hosts of one cluster", Path::GrpcClusterQuery),
     ("HTTP list, 250 healthy hosts", Path::HttpHealthyList),
@@ -91,13 +102,14 @@ const BORROWED: &[(&str, Path)] = &[
     ("HTTP list, 10 borrowed hosts", Path::HttpList(10)),
 ];
 
-/// How the node differs from one with default settings.
+/// How the node differs from one with default settings, or its clients from those that announce nothing.
 #[derive(Clone, Copy, PartialEq)]
 enum Setup {
     Plain,
     Login,
     AccessLog,
     Fallback,
+    Gzip,
 }
 
 fn ip(number: usize) -> String {
@@ -220,18 +232,18 @@ impl Clients {
                 ensure!(self.http.call(&request, "").await?.len() == n_bytes);
                 Ok(())
             }
-            Path::Push if number.is_multiple_of(N_SUBSCRIBERS) => {
-                let mut changed = instance(9);
+            Path::Push(n_hosts) if number.is_multiple_of(N_SUBSCRIBERS) => {
+                let mut changed = instance(n_hosts - 1);
                 changed["weight"] = (2 + number).into();
                 let request = about("pushed", json!({"type": "registerInstance", "instance": changed}));
                 self.grpc.call("InstanceRequest", &request).await?;
                 let wanted = format!("\"weight\":{}.0", 2 + number);
                 for subscriber in &mut self.subscribers {
-                    has_hosts(subscriber.take_push(&wanted).await?, 10)?;
+                    has_hosts(subscriber.take_push(&wanted).await?, n_hosts)?;
                 }
                 Ok(())
             }
-            Path::Push => Ok(()), // One change makes a push for each subscriber.
+            Path::Push(_) => Ok(()), // One change makes a push for each subscriber.
         }
     }
 }
@@ -285,14 +297,20 @@ async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
         .await?;
     }
     publish(&operator, paths).await;
-    let connect = || Grpc::connect(node.grpc_address(), token.clone());
+    let connect = || Grpc::connect(node.grpc_address(), token.clone(), setup == Setup::Gzip);
     let mut clients = Clients {
         grpc: connect().await?,
-        http: Http1::connect(node.http_address(), token.clone()).await?,
+        http: Http1::connect(node.http_address(), token.clone(), setup == Setup::Gzip).await?,
         subscribers: Vec::new(),
     };
     let mut provider = connect().await?;
-    for (service, n_instances) in [("of-10", 10), ("of-250", 250), ("pushed", 9)] {
+    let n_pushed = if matches!(paths, [(_, Path::Push(250))]) {
+        250
+    } else {
+        10
+    };
+    // The last instance is the one that changes.
+    for (service, n_instances) in [("of-10", 10), ("of-250", 250), ("pushed", n_pushed - 1)] {
         fill(
             &mut provider,
             group,
@@ -319,7 +337,7 @@ async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
     callgrind.begin().await?;
     let mut counts = Counts::new();
     for (at, (name, path)) in paths.iter().enumerate() {
-        let (is_push, mut least) = (matches!(path, Path::Push), u64::MAX);
+        let (is_push, mut least) = (matches!(path, Path::Push(_)), u64::MAX);
         for round in 0..N_ROUNDS {
             let first = N_WARMING + round * N_COUNTED;
             for number in first..first + N_COUNTED {
@@ -329,6 +347,11 @@ async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
         }
         counts.insert((*name).to_owned(), least / N_COUNTED as u64);
     }
+    let n_compressed = operator.metric("rollcall_compressed_lists_total").await?;
+    ensure!(
+        (n_compressed > 0.0) == (setup == Setup::Gzip),
+        "{n_compressed} compressed lists"
+    );
     Ok(counts)
 }
 
@@ -348,8 +371,8 @@ fn obstacle() -> Option<&'static str> {
 /// A line for each path that has no baseline, or is too far above it.
 fn regressions(baseline: &Counts, counts: &Counts) -> Vec<String> {
     let tolerance = |path: &str| {
-        if whole_process::PATHS.contains(&path) {
-            PROCESS_TOLERANCE
+        if path == IDLE_SECOND {
+            IDLE_TOLERANCE
         } else {
             TOLERANCE
         }
@@ -381,12 +404,13 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
     counts.extend(count(READS, Setup::Plain).await?);
     counts.extend(count(WITH_ACCESS_LOG, Setup::AccessLog).await?);
     counts.extend(count(BORROWED, Setup::Fallback).await?);
-    let of_process = whole_process::count(cluster(false)).await?;
-    counts.extend(
-        whole_process::PATHS
-            .map(str::to_owned)
-            .into_iter()
-            .zip(of_process),
+    counts.extend(count(LONG_PUSH, Setup::Plain).await?);
+    counts.extend(count(WITH_GZIP, Setup::Gzip).await?);
+    counts.extend(count(COMPRESSED_PUSH, Setup::Gzip).await?);
+    counts.insert(IDLE_SECOND.into(), count_idle_second(cluster(false)).await?);
+    counts.insert(
+        PUBLICATION.into(),
+        count_publication(cluster(false), Duration::ZERO).await?,
     );
     let text = serde_json::to_string_pretty(&counts)? + "\n";
     print!("{text}");
@@ -400,6 +424,21 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
          `scripts/test.sh renew-instructions`.",
         regressions.join("\n")
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_count_of_a_publication_does_not_depend_on_elapsed_time() -> Result<()> {
+    if let Some(obstacle) = obstacle() {
+        println!("skipped: {obstacle}");
+        return Ok(());
+    }
+    let (quick, slow) = tokio::try_join!(
+        count_publication(cluster(false), Duration::ZERO),
+        count_publication(cluster(false), Duration::from_millis(50))
+    )?;
+    println!("a publication: {quick} instructions, and {slow} with pauses");
+    ensure!(quick.abs_diff(slow) * 100 <= quick * TOLERANCE);
     Ok(())
 }
 

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::connection::payload;
+use cluster_tests::gzip;
 use cluster_tests::http2_frames::{PREFACE, frame};
 use cluster_tests::node::READY_WITHIN;
 use prost::Message;
@@ -30,6 +31,19 @@ const OF_STREAM: &[u8] =
 const OF_FIRST_CALL: &[u8] =
     b"\x83\x86\x44\x10/Request/request\x41\x01a\x5f\x10application/grpc\x40\x02te\x08trailers";
 const OF_LATER_CALLS: &[u8] = b"\x83\x86\xc1\xc0\xbf\xbe";
+/// `grpc-accept-encoding: gzip`, without an entry in the table.
+const WITH_GZIP: &[u8] = b"\x00\x14grpc-accept-encoding\x04gzip";
+/// The same with an entry, which then comes before the four of the other headers.
+const FIRST_WITH_GZIP: &[u8] = b"\x40\x14grpc-accept-encoding\x04gzip";
+const OF_LATER_CALLS_WITH_GZIP: &[u8] = b"\x83\x86\xc2\xc1\xc0\xbf\xbe";
+
+/// The envelope in a frame of gRPC, as a text.
+fn text_of(frame: &[u8]) -> Result<String> {
+    Ok(match frame {
+        [1, _, _, _, _, member @ ..] => String::from_utf8_lossy(&gzip::unpack(member)?).into_owned(),
+        _ => String::from_utf8_lossy(frame).into_owned(),
+    })
+}
 
 async fn connect(address: SocketAddr) -> Result<BufReader<TcpStream>> {
     let socket = TcpStream::connect(address).await?;
@@ -41,6 +55,7 @@ async fn connect(address: SocketAddr) -> Result<BufReader<TcpStream>> {
 pub(super) struct Grpc {
     socket: BufReader<TcpStream>,
     token: Option<String>,
+    takes_gzip: bool,
     /// The stream of the last call.
     stream: u32,
     response: Vec<u8>,
@@ -49,10 +64,15 @@ pub(super) struct Grpc {
 }
 
 impl Grpc {
-    pub(super) async fn connect(address: SocketAddr, token: Option<String>) -> Result<Self> {
+    pub(super) async fn connect(
+        address: SocketAddr,
+        token: Option<String>,
+        takes_gzip: bool,
+    ) -> Result<Self> {
         let mut client = Grpc {
             socket: connect(address).await?,
             token,
+            takes_gzip,
             stream: BI_STREAM,
             response: Vec::new(),
             pushed: Vec::new(),
@@ -64,7 +84,12 @@ impl Grpc {
             PREFACE.to_vec(),
             frame(SETTINGS, 0, 0, &[&[0, 4][..], &window].concat()),
             frame(WINDOW_UPDATE, 0, 0, &window),
-            frame(HEADERS, END_HEADERS, BI_STREAM, OF_STREAM),
+            frame(
+                HEADERS,
+                END_HEADERS,
+                BI_STREAM,
+                &[OF_STREAM, if takes_gzip { WITH_GZIP } else { b"" }].concat(),
+            ),
             frame(
                 DATA,
                 0,
@@ -108,10 +133,11 @@ impl Grpc {
 
     /// Sends a request that must succeed. Returns the envelope of the response as a text.
     pub(super) async fn call(&mut self, kind: &str, body: &Value) -> Result<String> {
-        let headers = if self.stream == BI_STREAM {
-            OF_FIRST_CALL
-        } else {
-            OF_LATER_CALLS
+        let headers = match (self.stream, self.takes_gzip) {
+            (BI_STREAM, false) => OF_FIRST_CALL,
+            (BI_STREAM, true) => &[OF_FIRST_CALL, FIRST_WITH_GZIP].concat(),
+            (_, false) => OF_LATER_CALLS,
+            (_, true) => OF_LATER_CALLS_WITH_GZIP,
         };
         self.stream += 2;
         let mut request = frame(HEADERS, END_HEADERS, self.stream, headers);
@@ -123,7 +149,7 @@ impl Grpc {
         }
         self.socket.write_all(&request).await?;
         while !self.read().await? {}
-        let response = String::from_utf8_lossy(&std::mem::take(&mut self.response)).into_owned();
+        let response = text_of(&std::mem::take(&mut self.response))?;
         ensure!(response.contains("\"resultCode\":200"), "{kind}: {response}");
         Ok(response)
     }
@@ -143,7 +169,7 @@ impl Grpc {
                 self.read().await?;
                 continue;
             };
-            let message = String::from_utf8_lossy(self.pushed.drain(..end).as_slice()).into_owned();
+            let message = text_of(self.pushed.drain(..end).as_slice())?;
             let id = message
                 .split("\"requestId\":\"")
                 .nth(1)
@@ -167,14 +193,23 @@ pub(super) struct Http1 {
 }
 
 impl Http1 {
-    pub(super) async fn connect(address: SocketAddr, token: Option<String>) -> Result<Self> {
+    pub(super) async fn connect(
+        address: SocketAddr,
+        token: Option<String>,
+        takes_gzip: bool,
+    ) -> Result<Self> {
         const VERSION: &str = "Nacos-Java-Client:v1.4.7";
         let token = token
             .map(|token| format!("accessToken: {token}\r\n"))
             .unwrap_or_default();
+        let accepted = if takes_gzip {
+            "Accept-Encoding: gzip,deflate,sdch\r\n"
+        } else {
+            ""
+        };
         let headers = format!(
             "Host: 127.0.0.1:8848\r\nUser-Agent: {VERSION}\r\nClient-Version: {VERSION}\r\nAccept: */*\r\n{token}\
-             Content-Type: application/x-www-form-urlencoded\r\n"
+             {accepted}Content-Type: application/x-www-form-urlencoded\r\n"
         );
         let socket = connect(address).await?;
         Ok(Http1 { socket, headers })

@@ -111,6 +111,7 @@ impl Files {
     }
 
     /// Appends a frame and waits until the disk has it. After an error the same call may be repeated.
+    #[inline(never)] // The test of instruction counts finds this function by its name.
     pub(crate) fn append(&mut self, body: &[u8]) -> io::Result<Place> {
         let last = self.files.last_mut();
         let last = last.ok_or_else(|| io::Error::other("the log has no file"))?;

@@ -21,6 +21,7 @@ pub(super) enum Record {
 }
 
 impl Record {
+    #[inline(never)] // The test of instruction counts finds this function by its name.
     pub(super) fn encode(&self) -> io::Result<Vec<u8>> {
         postcard::to_stdvec(self).map_err(io::Error::other)
     }

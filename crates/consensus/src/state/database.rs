@@ -430,6 +430,7 @@ impl Database {
 }
 
 /// Applies entries to `rows`, and moves `reached` past them.
+#[inline(never)] // The test of instruction counts finds this function by its name.
 fn apply(rows: &mut dyn Rows, reached: &mut Reached, entries: &[Entry]) -> Result<Done, RowsError> {
     let mut done = Done {
         outcomes: Vec::with_capacity(entries.len()),
