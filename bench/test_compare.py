@@ -176,7 +176,7 @@ def test_a_filtered_list_is_compared_with_its_own_unfiltered_one():
 
 
 def test_a_deployment_has_three_ratios_and_fails_with_a_wrong_list():
-    [load] = loads_of("deployment")
+    load, _ = loads_of("deployment")
     results = Results(["Rollcall", "other"])
     results.add(load, "Rollcall", 1, [{"server_cpu_s": 3, "bytes_per_subscriber": 24e6, "stale_p99_ms": 450, "verify_bad": 0}])
     results.add(load, "other", 1, [{"server_cpu_s": 12, "bytes_per_subscriber": 20e6, "stale_p99_ms": 900, "verify_bad": 2}])
@@ -185,6 +185,19 @@ def test_a_deployment_has_three_ratios_and_fails_with_a_wrong_list():
     assert "| lists for each subscriber | 24.0 | 20.0 | 1.20 |" in text
     assert "| a removed instance stays listed, p99 | 450 | 900 | 0.500 |" in text
     assert results.failures == ["other, CPU time of a deployment, round 1: verify_bad 2"]
+
+
+def test_a_deployment_is_also_measured_with_subscribers_that_announce_nothing() -> None:
+    for load, is_plain in zip(loads_of("deployment"), (False, True), strict=True):
+        assert ("--plain" in load.arguments, "--plain" in load.rehearsal, "not announced" in load.name) == (is_plain,) * 3
+
+
+def test_a_compressed_push_is_compared_with_the_plain_one_of_its_run() -> None:
+    results = Results(["Rollcall"])
+    rows = [{"last_byte_p50_ms": 30, tables.CPU_TIME: 60}, {"last_byte_p50_ms": 400, tables.CPU_TIME: 240}]
+    results.add(loads_of("link")[0], "Rollcall", 1, rows)
+    lines = [line for line in tables.report(results).splitlines() if ", gzip |" in line]
+    assert [line.split()[-2] for line in lines] == ["30.0", "0.0750", "60", "0.250", "-"]
 
 
 @pytest.mark.parametrize("step", ["deployment", "filtered"])
@@ -196,7 +209,7 @@ def test_large_services_are_measured_at_each_single_registry(monkeypatch, step, 
 
 
 def test_a_deployment_warms_up_with_its_rehearsal_and_by_its_cpu_time(monkeypatch):
-    [load] = loads_of("deployment")
+    load, _ = loads_of("deployment")
     rows = {load.rehearsal: [{tables.CPU_TIME: 20_000}]}
     monkeypatch.setattr(main, "run_load", lambda _, load, __: {"rows": rows[load.arguments]})
     assert main.rates_of(None, None, load) == [50]
@@ -207,7 +220,7 @@ def test_the_training_has_large_services(monkeypatch):
     monkeypatch.setattr(train, "run_regload", lambda _, __, arguments: commands.append(arguments))
     train.at_one_node(None, [], {Kind.RATE})
     train.spread_over(None, [])
-    for beginning in ("deployment --instances 500 ", "filtered --dubbo --instances 500 "):
+    for beginning in ("deployment --instances 500 ", "deployment --plain --instances 500 ", "filtered --dubbo --instances 500 "):
         assert any(command.startswith(beginning) for command in commands)
 
 

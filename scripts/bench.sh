@@ -18,8 +18,9 @@
 #   storm                    14,000 clients return at once to three nodes
 #   publish                  publications on three nodes, beside etcd, which comes from conda-forge
 #   aged                     publications on new nodes, and on nodes with a full history, event journal and audit log
-#   deployment               a rolling deployment of 500 instances with 100 subscribers: CPU time, bytes and delay
+#   deployment               a rolling deployment of 500 instances with 100 subscribers, with gzip and without: CPU time, bytes and delay
 #   filtered                 long lists with a filter by health or cluster, against unfiltered ones of the same length
+#   link                     pushes of long lists over 1 Gbit/s, with gzip and without; needs root for network namespaces
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)
@@ -54,6 +55,10 @@ if [[ " $* " != *" --without-rnacos "* ]]; then
 fi
 if [[ " $* " == *" publish "* ]]; then
   programs+=(--etcd "${ETCD_BIN:-$(conda_programs etcd etcd)/etcd}")
+fi
+
+if [[ " $* " == *" link "* ]]; then
+  needs ip iproute2
 fi
 
 mkdir -p "$cache"

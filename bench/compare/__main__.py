@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, TextIO
 
-from . import machine, restart, servers, tables, warm
+from . import link, machine, restart, servers, tables, warm
 from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
 from .results import Results
 from .servers import JoinError, Server, ServerError
@@ -155,8 +155,12 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
     extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step in ("register", "hold") else []
     extra += ["--etcd"] if server.name == servers.ETCD else []
     staying = options.staying.get(server.name)
-    with contextlib.nullcontext(staying) if staying else start(options, load, server) as target:
-        command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
+    with contextlib.ExitStack() as stack:
+        if load.step == "link":
+            inside, target = stack.enter_context(link.behind_link(server, options.scratch))
+        else:
+            inside, target = [], staying or stack.enter_context(start(options, load, server))
+        command = [*inside, options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
         run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
     return dict(json.loads(run.stdout))
 

@@ -18,6 +18,7 @@ class Kind(Enum):
     CPU = "server_cpu_s"
     LIST_BYTES = "bytes_per_subscriber"
     STALE = "stale_p99_ms"
+    LAST_BYTE = "last_byte_p50_ms"
 
 
 @dataclass(frozen=True)
@@ -94,9 +95,17 @@ DEPLOYMENT = (
     Figure("a removed instance stays listed, p99", Kind.STALE),
 )
 DEPLOYMENT_KINDS = frozenset(figure.kind for figure in DEPLOYMENT)
+PLAIN_DEPLOYMENT = tuple(replace(figure, name=f"{figure.name}, gzip not announced") for figure in DEPLOYMENT)
+
+LINKS = {
+    "100 subscribers of 500 Dubbo instances": "--subscribers 100 --instances 500",
+    "one subscriber of 5,000 Dubbo instances": "--subscribers 1 --instances 5000",
+}
+UNCOMPRESSED = {Figure(f"{name}, gzip", Kind.LAST_BYTE): Figure(f"{name}, plain", Kind.LAST_BYTE, 1) for name in LINKS}
+"""The pushes of the step `link`, each with the same push to subscribers that announce nothing."""
 
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "config-read", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged", "deployment", "filtered")
+STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged", "deployment", "filtered", "link")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -169,12 +178,12 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         remote = f"push --remote --subscribers 2 --instances 10 --flips {amount(20) + 2} --gap-ms 100 --jitter-ms 200"
         return [*rates, Load("cluster", remote, (Figure("a subscriber at each other node", Kind.PUSH),), 3)]
 
-    def deployment() -> Load:
+    def deployment(figures: tuple[Figure, ...], command: str) -> Load:
         size = f"--instances {amount(500)} --subscribers {amount(100)} --changes 10 --replaced 5"
         # A JVM compiles what it has run thousands of times. So a warm-up, which begins with the quick loads, has many changes.
         rehearsal = "--instances 100 --subscribers 100 --changes 400 --replaced 200" if quick else size
-        arguments = f"deployment {size} --duration {amount(30)}"
-        return Load("deployment", arguments, DEPLOYMENT, rehearsal=f"deployment {rehearsal} --duration 12")
+        arguments = f"{command} {size} --duration {amount(30)}"
+        return Load("deployment", arguments, figures, rehearsal=f"{command} {rehearsal} --duration 12")
 
     no_clients = "--conns 0 --services 0 --instances-per 0 --verify 0"
     many_clients = f"--conns {amount(14_000)} --instances-per 10"
@@ -224,6 +233,11 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         aged(NEW_NODES, 10_000),
         aged(FULL_HISTORY, 10_000, ROLLCALL_HISTORY_SIZE="4MiB"),
         aged(OLD_NODES, 50_000, ROLLCALL_HISTORY_SIZE="16MiB", ROLLCALL_EVENTS_SIZE="1MiB", ROLLCALL_AUDIT_SIZE="8MiB"),
-        deployment(),
+        deployment(DEPLOYMENT, "deployment"),
+        deployment(PLAIN_DEPLOYMENT, "deployment --plain"),
         *(Load("filtered", f"filtered {FILTERS[figure.name]} {timed}", (figure, other)) for figure, other in UNFILTERED.items()),
+        *(
+            Load("link", f"link {size} --changes {amount(15)}", figures)
+            for size, figures in zip(LINKS.values(), UNCOMPRESSED.items(), strict=True)
+        ),
     ]

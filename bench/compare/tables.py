@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, OVER_HTTP, UNFILTERED, Figure, Kind
+from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, OVER_HTTP, UNCOMPRESSED, UNFILTERED, Figure, Kind
 from .results import Results, Spread
 from .servers import BASELINE, ROLLCALL, WITH_LOGINS
 
@@ -43,6 +43,14 @@ def report(results: Results) -> str:
         figures = [figure for figure in rates if figure in references]
         return _table(f"the same, against {what}", figures, [column(server) for server in results.measured(figures)])
 
+    def against_plain(name: str) -> list[Column]:
+        def column(server: str) -> Column:
+            return server, lambda figure: _cell(results.growth(figure, UNCOMPRESSED[figure], server, name), 2)
+
+        return [column(server) for server in results.measured(compressed)]
+
+    linked = results.figures(Kind.LAST_BYTE)
+    compressed = [figure for figure in linked if figure in UNCOMPRESSED]
     cpu, lists, stale = (results.figures(kind) for kind in (Kind.CPU, Kind.LIST_BYTES, Kind.STALE))
     clustered = [figure for figure in rates if figure in ON_ONE_NODE]
     aged = [figure for figure in writes if figure in (FULL_HISTORY, OLD_NODES)]
@@ -60,6 +68,11 @@ def report(results: Results) -> str:
         _table("in a deployment, MB", lists, values(lists, 1, 1e6) + ratios(lists)),
         _table("in a deployment, pushes", lists, values(lists, 0, name="pushes_per_subscriber")),
         _table("in a deployment, ms", stale, values(stale, 0) + ratios(stale)),
+        _table("from a change to the last byte at 1 Gbit/s, ms", linked, values(linked, 1)),
+        _table("the same, against plain lists", compressed, against_plain(Kind.LAST_BYTE.value)),
+        _table("CPU time of a push, µs", linked, values(linked, 0, name=CPU_TIME)),
+        _table("the same, against plain lists", compressed, against_plain(CPU_TIME)),
+        _table("a push, KB", linked, values(linked, 1, 1000, "push_bytes")),
         _table("resident memory, bytes", memory, values(memory, 0)),
         _table("resident memory of the empty node, MiB", filled, values(filled, 0, name="rss_before_mb")),
         _table("the same with all instances", filled, values(filled, 0, name="rss_held_mb")),

@@ -2,7 +2,7 @@
 //! The rolling deployment of a large service, while its subscribers are replaced too.
 
 use crate::cmds::{Ctx, row, secs};
-use crate::grpc::{Conn, PushCounters, PushSink, Reply};
+use crate::grpc::{Conn, ConnOpts, PushCounters, PushSink, Reply};
 use crate::history::{History, Removal, SETTLED};
 use crate::load::{DEREGISTER, REGISTER, Rng};
 use crate::stats::{Hist, Report, Window, num};
@@ -45,6 +45,9 @@ pub struct DeploymentArgs {
     /// Seconds of changes.
     #[arg(long, default_value_t = 30)]
     duration: usize,
+    /// Announce nothing, as the Go client does. Otherwise clients announce gzip, as the Java client does.
+    #[arg(long)]
+    plain: bool,
 }
 
 /// Each step has its own task, so that a slow server gets the same load as a fast one.
@@ -155,7 +158,7 @@ impl Service {
         let cluster = (number % 2 == 1).then_some(CLUSTERS[0]);
         let fields = json!({"subscribe": true, "clusters": cluster.unwrap_or_default()});
         let reply = self.call(&conn, "SubscribeServiceRequest", fields).await?;
-        self.response_bytes.fetch_add(reply.body().len() as u64, Relaxed);
+        self.response_bytes.fetch_add(reply.n_bytes as u64, Relaxed);
         responses.send_modify(|history| history.add_response(reply.body(), Instant::now()));
         Ok(Subscriber {
             cluster,
@@ -255,8 +258,12 @@ fn delays<'a>(subscribers: impl Iterator<Item = &'a Subscriber>, removals: &[Rem
 
 pub async fn deployment(ctx: &Ctx, args: DeploymentArgs) -> Result<Report> {
     ensure!(args.subscribers > 0, "--subscribers must be above 0");
+    let opts = ConnOpts {
+        gzip: !args.plain,
+        ..ctx.opts.clone()
+    };
     let service = Arc::new(Service {
-        ctx: ctx.clone(),
+        ctx: Ctx { opts, ..ctx.clone() },
         counters: Arc::default(),
         response_bytes: AtomicU64::new(0),
         n_refused: AtomicU64::new(0),
@@ -307,6 +314,6 @@ pub async fn deployment(ctx: &Ctx, args: DeploymentArgs) -> Result<Report> {
         delays.put_as(&mut result, "stale_");
     }
     let params = json!({"instances": args.instances, "subscribers": args.subscribers, "changes_per_s": args.changes,
-        "replaced_per_s": args.replaced, "duration_s": args.duration});
+        "replaced_per_s": args.replaced, "duration_s": args.duration, "gzip": !args.plain});
     Ok(ctx.report("deployment", params, vec![result]))
 }
