@@ -7,7 +7,7 @@ source "$(dirname "$0")/lib.sh"
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
 other=(rust rust-tls go go-2.2 node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
-  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login)
+  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login java-prompts nacos-cli)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -78,6 +78,13 @@ client() {
     python-races) client python-grpc | sed 's/-grpc=/-races=/; s/_client.py$/_races.py/' ;;
     java-ai) maven java-3 ai.AiClient | sed 's/^java-3=/java-ai=/' ;;
     java-admin-ai) maven java-admin admin.AiAdmin | sed 's/=/-ai=/' ;;
+    java-prompts) maven "$1" prompts.Subscriber ;;
+    python-prompts) client python-ai | sed 's/-ai=/-prompts=/; s/ai_client.py$/prompt_subscriber.py/' ;;
+    nacos-cli)
+      needs npm nodejs npm
+      modules=$(node_modules "$1" "$clients/$1")
+      echo "$1=env NODE_PATH=$modules node $clients/$1/main.js"
+      ;;
     go-gateway) client go | sed 's/=/-gateway=env GATEWAY=1 /' ;;
     python-ai)
       python=$(venv client-ai "$clients/python/requirements-ai.txt")/bin/python

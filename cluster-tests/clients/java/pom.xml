@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The programs java-1, java-2, java-3, java-admin, java-restart and java-races: a profile for each, see scripts/clients.sh. -->
+<!-- The programs java-1, java-2, java-3, java-admin, java-prompts, java-restart and java-races: a profile for each, see scripts/clients.sh. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>rollcall</groupId>
@@ -93,6 +93,16 @@
         <shared.sources>driver/Driver.java</shared.sources>
         <sources>admin</sources>
         <more.sources>admin</more.sources>
+        <ai.sources>ai/Samples.java</ai.sources>
+      </properties>
+    </profile>
+    <profile>
+      <id>java-prompts</id>
+      <properties>
+        <nacos.version>3.2.1</nacos.version>
+        <shared.sources>driver/Driver.java</shared.sources>
+        <sources>prompts</sources>
+        <more.sources>prompts</more.sources>
         <ai.sources>ai/Samples.java</ai.sources>
       </properties>
     </profile>

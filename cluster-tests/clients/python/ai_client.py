@@ -128,7 +128,7 @@ async def agent_admin():
 
 
 async def prompt():
-    await refused((await sdk(1)).get_prompt(param.GetPromptParam(prompt_key="p")), "does not support the prompts")
+    await refused((await sdk(1)).get_prompt(param.GetPromptParam(prompt_key="p")), "404")
 
 
 async def restart():

@@ -1,4 +1,6 @@
-//! Official SDKs and tools with MCP servers and agents, on three nodes.
+//! Official SDKs and tools with MCP servers, agents, prompts and skills, on three nodes.
+
+mod prompts_and_skills;
 
 use anyhow::Result;
 use cluster_tests::Cluster;
@@ -40,7 +42,7 @@ async fn the_router_finds_and_calls_a_server_that_has_registered_itself() -> Res
 #[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdks_manage_servers_and_agents() -> Result<()> {
     pass("java-ai", true, &["mcp", "agent"]).await?;
-    pass("java-admin-ai", true, &["mcp", "agent"]).await
+    pass("java-admin-ai", true, &["mcp", "agent", "prompt", "skill"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

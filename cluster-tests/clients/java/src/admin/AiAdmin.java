@@ -10,12 +10,13 @@ import driver.Driver;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** MCP servers and agents with the official admin SDK. Arguments: the addresses of the nodes, and a folder. */
+/** MCP servers, agents, prompts and skills with the official admin SDK. Arguments: the addresses of the nodes, and a folder. */
 public final class AiAdmin {
     public static void main(String[] args) throws Exception {
         Driver.keepIn(Path.of(args[1]));
         var admin = AiMaintainerFactory.createAiMaintainerService(Samples.login(args[0].split(",")[0]));
-        Driver.run(Map.of("mcp", () -> mcp(admin), "agent", () -> agent(admin)), () -> {});
+        Driver.run(Map.of("mcp", () -> mcp(admin), "agent", () -> agent(admin),
+            "prompt", new Prompts(admin.prompt()), "skill", new Skills(admin.skill())), () -> {});
     }
 
     private static void mcp(AiMaintainerService admin) throws Exception {
