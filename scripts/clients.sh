@@ -7,11 +7,8 @@ source "$(dirname "$0")/lib.sh"
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
 other=(rust rust-tls go go-2.2 node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
-<<<<<<< HEAD
-  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login java-{1.3.2,1.4.1,1.4.2}-login go-gzip-login)
-=======
-  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login java-prompts nacos-cli)
->>>>>>> 8aa5462075e466ef3ed0c1d089953bd4e4d549bd
+  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login java-{1.3.2,1.4.1,1.4.2}-login go-gzip-login java-prompts
+  nacos-cli)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
