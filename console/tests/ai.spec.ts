@@ -85,7 +85,8 @@ test('prompts and skills have pages while there are some, which show their text 
   await dialog(page).getByLabel('Version', { exact: true }).selectOption('0.0.1');
   await expect(page.getByRole('region', { name: 'Template' })).toContainText('Hello {{who}}');
 
-  const zip = 'import sys, zipfile\nwith zipfile.ZipFile(sys.stdout.buffer, "w") as z: z.writestr("SKILL.md", sys.stdin.buffer.read())';
+  const zip =
+    'import sys, zipfile\nwith zipfile.ZipFile(sys.stdout.buffer, "w") as z: z.writestr("SKILL.md", sys.stdin.buffer.read())';
   const input = `---\nname: pdf\ndescription: Reads PDF\n---\n# ${hostile('skill', 200)}`;
   const body = new FormData();
   body.set('file', new Blob([new Uint8Array(execFileSync('python3', ['-c', zip], { input }))]), 'pdf.zip');

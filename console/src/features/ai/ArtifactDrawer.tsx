@@ -102,7 +102,8 @@ function Parts({ artifact: { variables, files } }: { artifact: Schema['Artifact'
 function Versions({ artifact: { summary, versions } }: { artifact: Schema['Artifact'] }): ReactNode {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
-  const labelsOf = (version: string) => Object.keys(summary.labels).filter((label) => summary.labels[label] === version);
+  const labelsOf = (version: string) =>
+    Object.keys(summary.labels).filter((label) => summary.labels[label] === version);
   return (
     <Section title={t.versions}>
       <Facts
