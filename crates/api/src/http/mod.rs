@@ -6,7 +6,7 @@
 //! | how a request is served | |
 //! |---|---|
 //! | `handle_request.rs` | reads a request, finds its route, calls `Admission::admit` and the handler |
-//! | `route_table.rs` | the table of all paths; `route.rs` is the form of a row, `router.rs` finds one |
+//! | `route_table/` | the table of all paths; `route.rs` is the form of a row, `router.rs` finds one |
 //! | `handler.rs` | a function for a row, with its description |
 //! | `request/` | parameters, headers, credentials, the client's address, CORS |
 //! | `reply/` | responses and error pages |
