@@ -68,7 +68,9 @@ async fn a_draft_is_served_from_its_submission_until_it_goes_offline() -> Result
         [&headers["etag"], &headers["content-type"]],
         [&format!("\"{md5}\""), "application/zip"]
     );
-    assert_eq!(data_in("pdf", &response.bytes().await?)?, binary);
+    let zip = response.bytes().await?;
+    assert_eq!(data_in("pdf", &zip)?, binary);
+    assert!(zip.len() < 1000, "two short files take {} bytes", zip.len());
     let unchanged = caller.download(&format!("md5={md5}")).await?;
     assert_eq!(
         (unchanged.status().as_u16(), &unchanged.headers()["etag"]),

@@ -19,7 +19,7 @@ impl Key {
 }
 
 impl Command {
-    pub(in crate::parts) fn changes_reserved(&self) -> bool {
+    pub(crate) fn changes_reserved(&self) -> bool {
         match self {
             Command::Publish(publication, _) => publication.key.is_reserved(),
             Command::Remove(key, ..) | Command::Promote(key, ..) => key.is_reserved(),

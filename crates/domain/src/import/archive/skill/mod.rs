@@ -126,19 +126,17 @@ impl Skill {
     /// It is too large.
     pub fn pack(&self) -> Result<Vec<u8>, SkillFault> {
         let write = || -> io::Result<Vec<u8>> {
-            // Writing fails at the end of the buffer, so no time goes into what is too large anyway.
-            let mut zip = ZipWriter::new(Cursor::new(vec![0; MAX_ZIPPED].into_boxed_slice()));
+            let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
             for (path, file) in &self.files {
                 let mode = if file.is_executable { 0o755 } else { 0o644 };
                 let options = SimpleFileOptions::default().unix_permissions(mode);
                 zip.start_file(format!("{}/{path}", self.front_matter.name), options)?;
                 zip.write_all(&file.bytes)?;
             }
-            let written = zip.finish()?;
-            let n_bytes = usize::try_from(written.position()).unwrap_or(MAX_ZIPPED);
-            Ok(written.get_ref().get(..n_bytes).unwrap_or_default().to_vec())
+            Ok(zip.finish()?.into_inner())
         };
-        write().map_err(|_| SkillFault::TooLargeZipped)
+        let packed = write().ok().filter(|packed| packed.len() <= MAX_ZIPPED);
+        packed.ok_or(SkillFault::TooLargeZipped)
     }
 }
 
