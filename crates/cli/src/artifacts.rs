@@ -52,7 +52,7 @@ struct Put {
     /// the version [default: the next patch number]
     #[arg(long = "as", value_name = "version")]
     version: Option<String>,
-    /// a JSON array of objects with name, defaultValue and description [default: as in the latest version]
+    /// JSON array of {name, defaultValue, description} [default: as before]
     #[arg(long, value_name = "file")]
     variables: Option<String>,
     /// what the prompt is for
