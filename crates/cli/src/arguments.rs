@@ -10,6 +10,7 @@ use crate::ai::AiArguments;
 use crate::artifacts::{PromptsArguments, SkillsArguments};
 use crate::cluster::{access_log, members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
+use crate::examples::with_examples;
 use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::{
@@ -135,6 +136,7 @@ fn commands(settings: impl Iterator<Item = Arg>) -> Command {
     Action::augment_subcommands(program)
         .mut_subcommands(with_lower_case_values)
         .subcommands(users::describe())
+        .mut_subcommands(|command| with_examples(command, "rollcall"))
         .about("Service discovery and configuration for clients of Nacos")
 }
 
@@ -222,7 +224,10 @@ mod tests {
             assert_eq!(help.kind(), ErrorKind::DisplayHelp, "{path:?}");
             let help = help.to_string();
             let widest = help.lines().map(str::len).max().unwrap();
-            if help.lines().count() > 30 || widest > 100 || !help.contains("--node") {
+            // The flags of this command alone fill the screen, and its example takes three more lines.
+            let is_long = path == ["config", "rollout", "start"];
+            let most_lines = if is_long { 33 } else { 30 };
+            if help.lines().count() > most_lines || widest > 100 || !help.contains("--node") {
                 faults.push(format!(
                     "{path:?}: {} lines, {widest} columns",
                     help.lines().count()

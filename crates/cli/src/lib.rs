@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `run.rs`, `exit_code.rs` | runs a command, and gives its exit code |
 //! | `arguments.rs`, `common_flags.rs` | the tree of subcommands; the flags that several of them have |
+//! | `examples.rs` | the examples in the help of commands |
 //! | `invocation.rs`, `error.rs` | what a command works with and returns; why it fails |
 //! | `typed_name.rs` | the forms in which commands take the name of a service or a configuration |
 //! | `connection/`, `password.rs` | the way to nodes: addresses, failover, credentials, the native API |
@@ -25,6 +26,9 @@ mod connection;
 mod demo;
 mod drained_calls;
 mod error;
+mod examples;
+#[cfg(test)]
+mod examples_tests;
 mod exit_code;
 mod groups;
 mod health;

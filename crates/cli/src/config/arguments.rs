@@ -310,7 +310,6 @@ pub(crate) struct Copies {
 
 /// Takes over chosen keys from another namespace, and prints what changes
 #[derive(Args)]
-#[command(after_help = "Example:\n  rollcall config take-over app.yaml feature.new -n prod --from test")]
 pub(crate) struct TakeKeys {
     #[command(flatten)]
     pub of: OneConfiguration,
@@ -360,9 +359,6 @@ pub(crate) struct Search {
 #[derive(Args)]
 #[command(arg = json().requires("against"))]
 #[command(mut_arg("group", |group| group.help(GROUP_OF_MANY)))]
-#[command(
-    after_help = "Examples:\n  rollcall config diff app.yaml new.yaml\n  rollcall config diff -n test --against prod"
-)]
 pub(crate) struct Diff {
     /// name of the configuration
     #[arg(required_unless_present = "against")]

@@ -33,7 +33,7 @@ const GAPS_SHOWN: usize = 3;
 
 /// Explains the state of the instances of a service or at an address, also if they are gone
 #[derive(Args)]
-#[command(arg = json(), after_help = "Examples:\n  rollcall why orders\n  rollcall why 10.0.0.7:8080")]
+#[command(arg = json())]
 #[command(mut_arg("subject", |subject| subject.required_unless_present("ip")))]
 #[command(mut_arg("ip", |ip| ip.help("only this IP address or host name")))]
 pub(crate) struct WhyArguments {

@@ -20,11 +20,7 @@ use crate::invocation::{Invocation, Outcome};
 use crate::output::Output;
 use crate::password;
 
-const AFTER_HELP: &str = "Commands renew the token of a local user for 30 days. The profile has no password.
-
-Examples:
-  rollcall login --node https://n1:8848,https://n2:8848 --tls-authority ca.pem --user ann
-  rollcall login --profile ci --node n1:8848 --operator-token-file ci.token";
+const AFTER_HELP: &str = "Commands renew the token of a local user for 30 days. The profile has no password.";
 
 /// Logs in, and keeps nodes, TLS files and tokens in a profile for all commands
 #[derive(Args)]

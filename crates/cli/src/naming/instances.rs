@@ -28,7 +28,7 @@ const STATES: [InstanceStatus; 4] = [
 
 /// Lists the instances of a service or at an address, also hidden ones
 #[derive(Args)]
-#[command(arg = json(), after_help = "Examples:\n  rollcall instances orders\n  rollcall instances --ip 10.0.0.0/24")]
+#[command(arg = json())]
 pub(crate) struct Instances {
     #[command(flatten)]
     about: Subject,
