@@ -1,7 +1,22 @@
-//! Notes beats, marks silent rows as unhealthy, and removes them later.
+//! Expires the instances of HTTP clients whose heartbeats (*beats*) have stopped.
 //!
-//! Each member measures silence with its own clock. Every member notes the beats that it gets. Only the owner of a
-//! service marks and removes silent rows.
+//! An HTTP client has no connection whose end would reveal its death. So its row becomes unhealthy after a time without
+//! beats, by default 15 s, and is removed after 30 s. Every member notes the beats that it gets, with its own clock,
+//! but only the owner of a service marks and removes silent rows. The difficulty is that ownership moves, and a new
+//! owner may not have been getting the beats. Therefore silence counts from the last beat or from the time in
+//! `Judge::Since`, whichever is later.
+//!
+//! For example, an instance registers at 0 s, and node A holds its row but gets none of its beats. At 100 s, A
+//! becomes the owner, and gets all beats from then on. The last beat that A knows is 100 s old, yet A leaves the row
+//! healthy. If no beat comes, A marks the row as unhealthy after 115 s, and removes it after 130 s. A beat in between
+//! would make it healthy again. The test `a_new_owner_that_has_heard_no_beat_gives_a_healthy_row_both_time_limits`
+//! plays this.
+//!
+//! It would be simpler to compare the time of the last beat with the limit. But then A would remove the living
+//! instances of all services that it has taken over, just when the cluster has lost a member.
+//!
+//! Rows are not scanned. Each has an entry in a timer wheel for its next check, and a beat only notes its time. A check
+//! that finds a later beat schedules the next one.
 
 use std::sync::Arc;
 
@@ -65,7 +80,7 @@ impl Seen {
     }
 }
 
-/// False for an instance that stays when its beats are missing.
+/// Tells whether an instance expires without beats. Its metadata can switch that off.
 pub(super) fn is_judged(instance: &Instance) -> bool {
     !instance
         .metadata
@@ -218,7 +233,8 @@ impl Registry {
                 ..(*instance).clone()
             });
             let value = VersionedValue::Beat(unhealthy);
-            // Or the next check would take this for the mark of an earlier owner, and cut the time until the removal.
+            // Move the last beat up to `base`. Otherwise the next check would take this mark for that of an earlier
+            // owner, and shorten the time until the removal.
             edit.rows.find_mut(hash)?.beats.as_deref_mut()?.last = base;
             self.write_health(edit, &key, judged, value);
             return Some(Seen::apart(base + delete, held));

@@ -1,6 +1,19 @@
-//! Versioned rows: instances with beats, overrides and mirrored rows. The greatest stamp wins on every member.
+//! Writes *versioned rows*, which belong to no connection: instances with heartbeats, overrides, and rows mirrored from
+//! Nacos.
 //!
-//! The owner of a service accepts writes of these rows. All members hold them, so a new owner needs no data.
+//! The owner of a service accepts these writes, and all members hold the rows, so a new owner needs no data. But when
+//! an owner is slow or changes, two members may write the same row, and their writes reach the others in any order. So
+//! each version has a stamp of a hybrid clock, and the greatest stamp wins on every member. A removal is a version too:
+//! it leaves a tombstone with its stamp.
+//!
+//! For example, node B takes a registration with the weight 1 at 0 s, and forwards it to the owner A, where it arrives
+//! late. At 2 s the client registers with the weight 2, and this write reaches A first. Each write carries the time at
+//! which a member took it from the client (`taken`). So when the first one arrives at 3 s, A refuses it as
+//! `Unwritten::Outdated`, and the weight stays 2. After a deregistration, the tombstone refuses it in the same way. The
+//! test `a_forward_that_comes_late_or_twice_changes_nothing` plays this.
+//!
+//! It would be simpler to stamp each write when it arrives. But then the late write would be the newest: it would
+//! restore the former weight, or bring back an instance that has deregistered.
 
 use std::sync::Arc;
 
@@ -161,7 +174,7 @@ impl Registry {
         self.apply_version(service, key, versioned, Vec::new(), turn)
     }
 
-    /// Does the same with the further entries of a mirrored row.
+    /// Applies a version from another member as `apply_versioned` does, with the further entries of a mirrored row.
     pub(super) fn apply_version(
         &self,
         service: &ServiceKey,
@@ -237,7 +250,7 @@ impl Registry {
         self.put_with_entries(edit, key, versioned, Vec::new(), author)
     }
 
-    /// Does the same with the further entries of a mirrored row.
+    /// Stores a newer version as `put_versioned` does, with the further entries of a mirrored row.
     pub(super) fn put_with_entries(
         &self,
         edit: &mut Edit<'_>,
@@ -250,7 +263,7 @@ impl Registry {
         let hash = key.stable_hash(&edit.service.key);
         let kind = value.kind();
         let live = live_stamp(&edit.rows, kind, key, hash);
-        // A member of 0.7.0 passes on only one entry of a version.
+        // A member of 0.7.0 passes on only one entry of a version. So at equal stamps, the copy with more entries wins.
         let has_more_entries = further.len() > edit.rows.further.of(hash, Publisher::Mirror).len();
         let wins_tie = (value.is_removal() || has_more_entries) && live == Some(stamp);
         if newest_stamp(&edit.rows, kind, key, hash) >= Some(stamp) && !wins_tie {

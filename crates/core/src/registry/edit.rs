@@ -1,4 +1,22 @@
-//! Changes of one service. Rows change under the lock of the service. At the end, readers get one new view.
+//! Changes the rows of one service under its lock, and then gives readers one new list.
+//!
+//! A *row* is what the registry holds for one instance. Readers never see rows, but an immutable list, the *view*. Rows
+//! change for many reasons: a registration, a closed connection, a missing heartbeat, an operator, or the log of
+//! another member. Each change must keep the view, the events and the counters in step. So a writer calls `Edit::touch`
+//! before it changes a row, which remembers the former state. When the writer is done, `publish_view` compares the
+//! touched rows with their former states, and derives everything else from the differences.
+//!
+//! For example, a service on node A has two providers, and a guard that delays an empty list by 5 s. The connection of
+//! the first provider closes, and readers get a view with one instance. At 0 s, the connection of the second one
+//! closes too. Its row is gone at once, and operators see that. But nobody has asked for an empty list
+//! (`Edit::is_wanted` is false), so readers keep the former view until 5 s. Had the provider deregistered, they would
+//! get the empty list at once. The test
+//! `the_list_of_a_guarded_service_stays_for_a_time_when_its_last_instance_falls_silent` plays this, and
+//! `what_somebody_wants_is_never_held` the deregistration.
+//!
+//! It would be simpler to let each write update the list itself. But a client that replaces a batch of instances would
+//! then show readers the states in between, perhaps an empty list, and a repeated registration would cause a push
+//! although nothing that a reader sees has changed.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,7 +40,8 @@ use crate::registry::state::Registry;
 use crate::registry::turn::{Changes, ReplicationLog, Turn};
 use crate::sync::MutexGuard;
 
-/// Largest number of touched rows that are searched one by one.
+/// Largest number of touched rows that are searched one by one. An edit that touches more rows keeps a set of their
+/// hashes.
 const FEW: usize = 16;
 
 /// Author of a write of a versioned row or a record.
@@ -47,7 +66,8 @@ pub(crate) struct Edit<'a> {
     touched_hashes: HashSet<u64, FixedState>,
     /// Entries for the list whose masks this edit has begun or ended.
     pub(crate) relisted: Vec<(RowKey, Option<Arc<Instance>>)>,
-    /// See [`Turn::defers`].
+    /// True when the list shall not show these changes yet, because they come from the backlog of a member. See
+    /// [`Turn::defers`].
     pub(crate) defers: bool,
     /// True when a client or an operator has asked for this change, for example to deregister or hide rows. Then
     /// readers see the new list at once, even with a guard against empty lists.
@@ -72,7 +92,7 @@ struct Touched {
 }
 
 impl Edit<'_> {
-    /// Makes the next changes writes of this member with this cause.
+    /// Sets the cause of the changes that follow, and marks them as writes of this member.
     pub(crate) fn because(&mut self, cause: Cause) {
         let (member, time, by) = self.own;
         self.provenance = Provenance {
@@ -83,7 +103,8 @@ impl Edit<'_> {
         };
     }
 
-    /// Notes the state of a row before its change.
+    /// Remembers the state of a row for the comparison at the end of the edit. Call it before the row changes. Only the
+    /// first call for a row counts.
     pub(crate) fn touch(&mut self, hash: u64, key: &RowKey) {
         if self.is_first_touch(hash) {
             if !self.rows.overrides.is_empty() {
@@ -217,13 +238,15 @@ impl Registry {
         loop {
             let service = self.service_or_new(key);
             let rows = service.rows.lock();
+            // Another thread may have removed the empty service between the look-up and the lock. A write to it would
+            // be lost, so the loop looks it up again.
             if !rows.is_gone {
                 return self.run(&service, rows, turn, write);
             }
         }
     }
 
-    /// Does the same as `edit`, but returns `None` if the service does not exist.
+    /// Runs `write` under the lock of a service as `edit` does, but returns `None` if the service does not exist.
     pub(crate) fn edit_existing<R>(
         &self,
         key: &ServiceKey,
@@ -393,7 +416,8 @@ impl Registry {
             self.held_lists.note_held(until, &service.key);
         }
         service.set_view(view);
-        // Only now, or readers would get the empty list that the guard has hidden.
+        // The hold ends only after the new view is set. Otherwise a reader could get the empty list that the guard has
+        // hidden.
         if has_rows || is_wanted {
             self.end_hold(service);
         }
