@@ -1,8 +1,19 @@
-//! The lifecycle of this member: whether it may serve, at any moment.
+//! Tells for each request whether this member may serve at that moment.
 //!
-//! A member that starts collects what the others hold, and then serves. When its process stood still for long, it
-//! catches up in the same way. While the others do not list it, it shows the lists it has, and begins anew when they
-//! list it again. A member that has begun to leave serves nothing more.
+//! A member that starts collects what the others hold, and then serves. While the others do not list it, it takes no
+//! writes but shows the lists that it has, and it begins anew when they list it again. A member that has begun to leave
+//! serves nothing more. The hard case is a pause of the whole process, as in a frozen virtual machine. Meanwhile the
+//! others may declare this member dead and its clients may move, so it must catch up as after a start.
+//!
+//! For example, node A has a tick at 0 s and is then frozen. It goes on at 2.901 s, and a worker takes a waiting
+//! query before the next tick has run. `Lifecycle::stage` sees that the last tick is more than 2.9 s old
+//! (`LONG_STALL_THRESHOLD`), and returns `CatchingUp`, so the query gets no old list. Then the tick notices the pause,
+//! and marks the data as incomplete. Only after that does it store its own time, so there is no moment in which A seems
+//! to serve. The test `a_member_serves_when_it_is_complete_and_catches_up_after_standing_still` plays this.
+//!
+//! It would be simpler to store the stage, and to let the tick change it. But after a pause all threads go on together,
+//! and the requests that have piled up would get old lists before the tick has run. So the stage is computed from a few
+//! atomic values and the present time.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 
@@ -61,7 +72,7 @@ pub(crate) enum Stall {
     Long,
 }
 
-/// What decides about the stage. Read with each request, so without a lock.
+/// The facts from which the stage is computed. They are read for each request, so they have no lock.
 #[derive(Debug)]
 pub(crate) struct Lifecycle {
     /// This member holds what the others hold.
@@ -182,7 +193,8 @@ impl Lifecycle {
         Millis(self.last_tick.load(Ordering::Acquire))
     }
 
-    /// True when the process has not just stood still without noticing yet. Nobody misses a member that is alone.
+    /// False after a pause of the process of over 2.9 s, until the next tick has handled it. The other members may
+    /// have declared this one dead meanwhile. A single node has no others, so it is always awake.
     fn is_awake(&self, now: Millis) -> bool {
         now.since(self.last_tick()) <= LONG_STALL_THRESHOLD || self.is_alone.load(Ordering::Relaxed)
     }
@@ -217,7 +229,8 @@ impl Lifecycle {
         self.last_tick.store(now.0, Ordering::Release);
     }
 
-    /// True when others have gone on without this member during a long stall.
+    /// True when this member has other members, is listed by them, and is not leaving. Only then have others gone on
+    /// without it during a long stall.
     pub(crate) fn takes_part(&self) -> bool {
         !self.is_alone.load(Ordering::Relaxed) && !self.is_unlisted() && !self.is_leaving()
     }
@@ -234,12 +247,12 @@ impl Lifecycle {
         let _ = first.compare_exchange(0, time, Ordering::Relaxed, Ordering::Relaxed);
     }
 
-    /// This member holds what the others hold.
+    /// Notes that this member now holds what the others hold.
     pub(crate) fn complete(&self) {
         self.is_complete.store(true, Ordering::Release);
     }
 
-    /// Notes what the lists rest on. Returns what they did before.
+    /// Sets the source of the lists, and returns the former one.
     pub(crate) fn set_serving_source(&self, serving_source: ServingSource) -> ServingSource {
         serving_source_from(self.serving_source.swap(serving_source as u8, Ordering::Relaxed))
     }
@@ -261,7 +274,7 @@ impl Lifecycle {
             .store((until + DROP_TIME).0, Ordering::Relaxed);
     }
 
-    /// What this member holds may be old.
+    /// Marks the data of this member as incomplete, because it may be old.
     pub(crate) fn catch_up(&self) {
         self.is_complete.store(false, Ordering::Relaxed);
     }
@@ -276,7 +289,7 @@ impl Lifecycle {
         self.first_write.store(0, Ordering::Relaxed);
     }
 
-    /// Notes whether the others list this member. Returns whether they did not before.
+    /// Sets whether this member is missing from the lists of the others, and returns the former value.
     pub(crate) fn set_unlisted(&self, is_unlisted: bool) -> bool {
         self.is_unlisted.swap(is_unlisted, Ordering::Relaxed)
     }

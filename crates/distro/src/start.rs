@@ -1,4 +1,18 @@
-//! How a member that starts, or catches up, collects what the others hold, and when it may serve.
+//! Collects the data of the other members after a start or a long pause, and decides when this member may serve.
+//!
+//! A member that served too early would give its subscribers short lists, and they would stop calling living instances.
+//! What it needs comes from two places. Each living member sends the rows of its own connections. One member that
+//! serves, the *source*, also sends the *load*: all versioned rows, and all orphans, which are the rows of connections
+//! to dead members. The two parts fit together only if this member and the source agree on who is dead.
+//!
+//! For example, node A starts while B serves and C has just frozen. After 1.5 s, A has the load from B. It lacks the
+//! rows of C's connections, because B still takes C for alive and expects C to send them. A few seconds later A
+//! declares C dead, and has nobody left to wait for. Still A does not serve. It waits for three more probe intervals
+//! (`probe_misses`), in which B finds out too, and then loads again. This time the rows of C come as orphans. The test
+//! `the_gate_stays_closed_between_a_death_and_the_reaction_to_it` plays this.
+//!
+//! It would be simpler to load once, and to serve when each other member has either sent its rows or is dead. But then
+//! A would lack all instances that were registered at C, although their processes still run.
 //!
 //! | file | subject |
 //! |---|---|
@@ -68,8 +82,8 @@ struct Loading {
     source_cold: ColdStart,
     /// How far the logs of all members have to be followed, to hold what the load left out.
     must_follow: Vec<Followed>,
-    /// The load begins again at this time, as it lacks rows that will have become orphans elsewhere by then.
-    again: Option<Millis>,
+    /// When the load must begin again, because it lacks rows that will have become orphans at the source by then.
+    restart_at: Option<Millis>,
     /// The limit has passed, and this member still does not serve.
     is_barred: bool,
     /// Why the gate stayed closed at the last step.
@@ -107,7 +121,7 @@ impl Loading {
     }
 
     fn restart_if_due(&mut self, now: Millis) {
-        if self.again.is_some_and(|due| due <= now) {
+        if self.restart_at.is_some_and(|due| due <= now) {
             self.restart();
         }
     }
@@ -158,7 +172,8 @@ impl Start {
         *self.store_holders.lock() = holders;
     }
 
-    /// The gate asks this itself, because in a cold start it would open right after that of the other member.
+    /// True when a member that has the replicated store serves, while this member has nothing of the store. The gate
+    /// checks this itself, because in a cold start it would otherwise open right after the gate of the other member.
     fn is_store_holder_ready(&self, peers: &[PeerProgress]) -> bool {
         let holders = self.store_holders.lock();
         peers
@@ -181,11 +196,11 @@ impl Start {
         self.loading.lock().restart();
     }
 
-    /// Begins the load again some periods of probes later.
+    /// Schedules a new load after `periods` probe intervals, unless a later one is scheduled already.
     fn load_again_after(&self, periods: u64, now: Millis) {
         let due = now + Millis(periods * self.config.probe_interval.0);
         let mut loading = self.loading.lock();
-        loading.again = loading.again.max(Some(due));
+        loading.restart_at = loading.restart_at.max(Some(due));
     }
 
     /// Notes that a member is dead. If not all of its rows are here, the load begins again later: then the others have
@@ -305,11 +320,12 @@ impl Start {
         loading.is_barred = false;
         // Load everything again: this member has never heard of rows that were published and left as orphans meanwhile.
         loading.restart();
-        // Last, or another thread could open the gate again for what was loaded before.
+        // This comes last. Otherwise another thread could open the gate again because of what was loaded before.
         self.lifecycle.catch_up();
     }
 
-    /// Looks whether this member can serve now.
+    /// Opens the gate if this member can serve now. Otherwise asks for the load if that is missing, and notes what it
+    /// waits for.
     pub(crate) fn step(&self, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
         if !self.lifecycle.is_collecting(now) {
@@ -326,7 +342,7 @@ impl Start {
         let (verdict, waited, source) = {
             let mut loading = self.loading.lock();
             let waited = now.since(loading.began);
-            let is_loaded = loading.is_complete && loading.again.is_none();
+            let is_loaded = loading.is_complete && loading.restart_at.is_none();
             let verdict = gate::judge(&progress, is_loaded, waited, limit);
             let is_stalled = gate::is_stalled(verdict, &progress);
             if is_stalled && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
@@ -335,7 +351,8 @@ impl Start {
             (verdict, waited, loading.source(&progress))
         };
         let source = source.as_ref();
-        // The source sends no orphans of a member that it reaches.
+        // The source sends no orphans of a member that it still reaches. So while a death is unconfirmed, the load may
+        // lack the rows of that member.
         let may_lack_rows = source.is_some() && members.iter().any(|m| m.is_death_unconfirmed(now));
         let wait = match verdict {
             Verdict::Closed => gate::why_closed(&progress),
@@ -400,8 +417,8 @@ impl Start {
         self.lifecycle.note_first_write(self.registry.clock().tick(now));
     }
 
-    /// This member serves from now on. `complete` is false when only the limit lets it. `source`: the member from which
-    /// it has loaded.
+    /// Lets this member serve from now on. `complete` is false when only the time limit has opened the gate. `source`
+    /// is the member from which it has loaded.
     fn open(
         &self,
         complete: bool,

@@ -1,4 +1,22 @@
-//! What comes in on a link from another member: its log, its snapshots, and whatever else it tells.
+//! Accepts links from other members, and applies what comes in on them: logs, snapshots, digests and heartbeats.
+//!
+//! A link carries more than rows. It also tells whether the rows that this member holds of the sender still have living
+//! connections. When a member dies, its rows become *orphans*, which are dropped after a grace period. When it dials
+//! again, this file must tell a new process, whose former connections are gone, from the same process, whose clients
+//! may still be there. The hello of a link names the process by an epoch and a random number (`boot`).
+//!
+//! For example, node A holds an instance that is registered at B. From 0 s on B answers no probe, and by 10 s A has
+//! made the row an orphan. Then the hello of the same process of B gets through, but nothing more. A accepts the link,
+//! and leaves the row an orphan. At 20 s the first frame arrives, and only now does the row live again. When that link
+//! breaks and B stays silent, the row becomes an orphan once more. The test
+//! `rows_are_orphans_again_when_a_dead_member_dials_and_dies_before_it_answers_a_probe` plays this.
+//!
+//! It would be simpler to take each hello as the return of the member. But over a network that lets only handshakes
+//! through, the instances of B would then count as living, while none of their deregistrations could arrive.
+//!
+//! Two more rules protect the lists. Operations must follow each other without a gap, or the link is dropped. And the
+//! *backlog* of a member that was away changes the rows at once, but the lists only later (`defer_if`), because one
+//! backlog may remove a row that the backlog of another member brings again.
 
 use std::sync::Arc;
 
@@ -77,7 +95,8 @@ impl Links {
         Ok((link, peer.id, welcome))
     }
 
-    /// The process that is followed is back. Some orphans may be of an earlier one: then digests tell which rows live.
+    /// Lets the orphans of a peer live again, because the same process is back. Some orphans may be of an earlier
+    /// process. Then digests tell which rows live.
     fn end_orphans(&self, peer: &Peer, inbound: &mut Inbound, turn: &mut Turn<'_>) {
         if self.orphans.end(peer.id, turn) {
             inbound.note_return();
@@ -127,7 +146,7 @@ impl Links {
     /// [`LinkError`] when the link is not in use or the peer breaks the protocol: drop the link.
     pub(crate) fn on_frame(&self, link: LinkId, frame: Frame, turn: &mut Turn<'_>) -> Result<(), LinkError> {
         let peer = self.peers.get(link.member).ok_or(LinkError::Closed)?;
-        // Before the link is locked, as this locks other links.
+        // These replies are made before this link is locked, because making them locks other links.
         let replies = match &frame {
             Frame::Digest { .. } => {
                 let mut replies = self.questions_to_relay(peer.id, turn);
@@ -219,7 +238,8 @@ impl Links {
             Frame::SnapshotEnd => inbound.end_snapshot(),
             Frame::AllEnd { followed } => self.start.end_load(inbound, followed, turn),
             Frame::Jump { .. } if !self.lifecycle.is_complete() => {
-                // Digests would find what is missing, but a member that starts does not wait for them.
+                // The log has a gap. Digests would find what is missing, but a starting member does not wait for them,
+                // and would serve without those rows. So it drops the link, and gets a new snapshot on the next one.
                 inbound.start_over();
                 return Err(LinkError::Closed);
             }

@@ -1,6 +1,20 @@
-//! What goes out on a link to another member: this member's log, digests, and the answers to the other's questions.
+//! Chooses the frames that go out on a link to another member: the log of this member, digests, and answers to
+//! questions.
 //!
-//! The stream pulls frames as fast as it takes them. Nothing is queued for a peer but what the peer has asked for.
+//! A peer may be slow or away for any time. That must neither fill the memory of this member, nor make the peer list
+//! instances that are gone. So writes are not queued for each peer. They stand once in a bounded log, each link has a
+//! position in it, and the stream pulls frames as fast as it takes them. A peer that has fallen out of the log gets a
+//! `Frame::Jump`, and digests then find what it lacks. While there is other work, frames of the log take turns with it,
+//! so that a long snapshot does not hold up new writes.
+//!
+//! For example, the link from node A to C is down. At 0 s an instance with heartbeats registers at A. At 1 s it
+//! deregisters at B, and A hears of that. At 10 s the link comes up, and C asks for the log from where it has stopped.
+//! The next operation is the registration. But A knows a newer version of that row, so `renewed` sends the removal in
+//! its place. If A has forgotten the tombstone by then, it makes a new removal. The test
+//! `a_member_that_was_away_is_not_told_of_a_row_that_another_one_has_removed` plays this.
+//!
+//! It would be simpler to send the log as it was written. But the removal stands in the log of B, which may reach C
+//! much later. Until then C would list an instance that has deregistered long ago.
 
 use std::borrow::Cow;
 
@@ -113,7 +127,8 @@ impl Links {
             .or_else(|| self.next_digest(outbound, now))
     }
 
-    /// Tells all members of a write of a persistent instance. Leaves out those that are far behind.
+    /// Tells the other members of a write of a persistent instance. Leaves out a member for which `MAX_WANTS` frames
+    /// wait already.
     pub(crate) fn announce(&self, row: u64, provenance: &Provenance, turn: &mut Turn<'_>) {
         for peer in self.peers.all().values() {
             let mut outbound = peer.outbound.lock();
@@ -172,9 +187,9 @@ impl Links {
         }
     }
 
-    /// The newest version of what an operation has written, for a member that was away when it was written. Another
-    /// member may have removed the row since. Its log may come later, and until then the member would list an instance
-    /// that is gone.
+    /// Returns the newest version of the row that `op` has written, for a peer that was away at that time. Another
+    /// member may have removed the row since. The log of that member may arrive later, and until then the peer would
+    /// list an instance that is gone.
     fn renewed<'a>(&self, op: &'a RowOp) -> Cow<'a, RowOp> {
         match (self.known_since(op), op) {
             (Some(known), _) if known.replaces(op) => match self.registry.with_entries(known) {
@@ -205,8 +220,8 @@ impl Links {
         }
     }
 
-    /// What this member holds of a row, unless that is older than the version in `op`. After a removal is forgotten, the
-    /// backlog of another member may bring an older one.
+    /// Returns the version that this member holds of the row of `op`, unless it is older than `op`. It can be older
+    /// when a removal was forgotten, and the backlog of another member has then brought an earlier version.
     pub(super) fn known_since(&self, op: &RowOp) -> Option<RowOp> {
         self.registry.known(op).filter(|known| !op.replaces(known))
     }
@@ -271,6 +286,8 @@ impl Links {
                 if usize::from(bucket) >= N_BUCKETS {
                     return Err(LinkError::Protocol("bucket out of range"));
                 }
+                // A load goes on at `bucket` only if no member has died or left since the last such request. Otherwise
+                // the earlier buckets may have new orphans, so the load begins at the first one.
                 let ends = Some(self.orphans.graces().n_ends());
                 let goes_on = std::mem::replace(&mut outbound.all_since, ends) == ends;
                 outbound.all_bucket = Some(if goes_on { bucket } else { 0 });

@@ -1,4 +1,20 @@
-//! Who owns which service, and by which beats an owner judges.
+//! Computes which member owns a service, and since when that member has been getting all its heartbeats (*beats*).
+//!
+//! The owner expires the instances whose beats have stopped. It may count silence only for a time in which the beats
+//! would have reached it. All members rank the members in the same order for each service, and beats go to the first
+//! two that serve: the *owner*, and the *deputy*, who owns the service after the owner's death. So the beat history of
+//! a member is complete from the moment at which it became one of these two, and `OwnershipView::judge` returns that
+//! moment.
+//!
+//! For example, node B serves from 10 s on. One service has the rank A, B, C, and another the rank C, A, B. At 20 s A
+//! dies. B now owns the first service. It was the deputy all along, so it counts silence from 10 s. It also becomes
+//! the deputy of the second service. When C dies at 30 s, B owns that one too, and counts silence from 20 s. The test
+//! `a_deputy_judges_from_the_first_moment_by_what_it_has_heard_before` plays this, with milliseconds for seconds.
+//!
+//! It would be simpler to send beats to the owner alone, and to start all time-outs anew when the owner changes. But
+//! then each change would keep dead instances listed for up to a whole time-out more. Sending each beat to all members
+//! avoids that, at a cost that grows with the cluster. So that is done only while member lists differ, or while no
+//! majority confirms the lists of this member.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,11 +26,8 @@ use smol_str::SmolStr;
 
 use crate::members::table::MemberTable;
 
-/// Who owns what. Computed anew whenever the state of a member or a list changes, and never changed.
-///
-/// All members rank each service in the same order. Beats go to the first two members of the rank that serve: the
-/// *owner* judges by them, and the *deputy* owns the service after the owner's death. So the beat history of a member
-/// is complete from the moment at which it became one of the two. It gives every row a full time-out from then on.
+/// The owners of all services, as this member sees them. A view never changes: a new one is computed whenever the state
+/// of a member or a member list changes.
 #[derive(Clone)]
 pub struct OwnershipView {
     me: MemberId,
@@ -233,6 +246,8 @@ impl OwnershipView {
         let Some(mut since) = self.heard_since(last_but_one).filter(|_| judges) else {
             return Judge::Elsewhere;
         };
+        // If this member has got the beats ever since the member list changed, it may have got them before that too. So
+        // the history goes back through the earlier lists until it finds a break.
         let mut list_since = self.serves_since;
         for view in &self.earlier {
             if list_since != Some(since) {
@@ -265,8 +280,9 @@ impl OwnershipView {
         Some(since.max(serves_since))
     }
 
-    /// Looks at the members that rank before this one for `service`. Returns until when the two served that served
-    /// last.
+    /// Returns until when the last two members served that rank before this one for `service`, the later time first.
+    /// This member is the owner if the first value is not `Served::Still`, and the owner or the deputy if the second is
+    /// not.
     fn served_before_me(&self, service: &ServiceKey) -> [Served; 2] {
         let order = self.mapper.order(service, self.ids.len());
         let mut two = [Served::Never; 2];

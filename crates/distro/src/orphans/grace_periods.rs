@@ -1,7 +1,22 @@
-//! How long the orphans of each member stay: their *grace*.
+//! Keeps the time for which the orphans of each member stay listed: their *grace*.
 //!
-//! Most clients register elsewhere within seconds, so their orphans are dropped first. Orphans of clients that return
-//! slowly (see [`ClientId::returns_slowly`]) stay for a fixed time more.
+//! When a member dies, its clients usually live on, and register at another member. Until then the rows of their former
+//! connections, the *orphans*, must stay listed. Most clients register again within seconds. The official Python client
+//! does so only every 30 s (see [`ClientId::returns_slowly`]). So a grace ends in two parts.
+//!
+//! For example, node A crashes, and at 0 s B finds that its address refuses connections. With the default settings, B
+//! drops the remaining orphans of ordinary clients at 15 s (`orphan_gone`), and the orphans of slow clients at 40 s
+//! (`orphan_slow_extra` later). If A were only unreachable, the times would be 30 s and 55 s. The test
+//! `a_grace_ends_in_two_parts` plays the first case, with milliseconds for seconds.
+//!
+//! One deadline for all would be simpler. But a short one would remove living Python providers from the lists, and a
+//! long one would keep all dead instances listed for 25 s more.
+//!
+//! A member may have very many rows, so they are marked and dropped some at a time, and the member may return or die
+//! again in the middle of that. If the same process returns, its grace ends and its rows live again. A grace that
+//! covers rows of an earlier process, or rows that came from another member or a disk snapshot, does not end that way
+//! (`has_former`). A second death begins both parts again, and never shortens a deadline. This file only keeps the
+//! state; `orphans.rs` changes the rows.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -54,7 +69,7 @@ struct Grace {
 pub(crate) struct Over {
     /// Their member.
     pub(crate) member: MemberId,
-    /// Those of slow clients too.
+    /// True when the orphans of slow clients must go too.
     pub(crate) with_slow: bool,
 }
 
@@ -84,8 +99,8 @@ impl Orphaned {
         self.hold(begun.until, slow_extra).has_former |= begun.has_former;
     }
 
-    /// Lets orphans stay until then, those of slow clients `slow_extra` longer. Orphans that were there before stay as
-    /// long.
+    /// Keeps the orphans at least until `until`, and the orphans of slow clients `slow_extra` longer. This also applies
+    /// to the member's earlier orphans, and stops a drop that is under way.
     fn hold(&mut self, until: Millis, slow_extra: Millis) -> &mut Grace {
         self.dropping = None;
         let grace = self.grace.get_or_insert_default();
@@ -204,7 +219,7 @@ impl Graces {
         self.read(id, |orphaned| orphaned.marking.is_some())
     }
 
-    /// True while some rows of any member are.
+    /// True while some rows of any member are still to become orphans or to live again.
     pub(crate) fn is_any_marking(&self) -> bool {
         self.members.lock().values().any(|o| o.marking.is_some())
     }
@@ -283,7 +298,7 @@ impl Graces {
         }
     }
 
-    /// Lets all orphans stay until then at least.
+    /// Keeps the orphans of all members whose grace still runs at least until `until`.
     pub(crate) fn hold_all(&self, until: Millis) {
         for orphaned in self.members.lock().values_mut() {
             if orphaned.grace.is_some() {
@@ -313,7 +328,7 @@ impl Graces {
         })
     }
 
-    /// The same of its rows that are still to become orphans.
+    /// How much longer the last orphans of a member stay, counting also its rows that are still to become orphans.
     pub(crate) fn rest_to_come(&self, id: MemberId, now: Millis) -> Millis {
         let to_come = self.read(id, |orphaned| match orphaned.marking {
             Some(Marking::Orphans(_, grace)) => (grace.until + self.slow_extra).since(now),
@@ -343,7 +358,7 @@ impl Graces {
         })
     }
 
-    /// The orphans that have to be dropped now. Tells each part of a grace once.
+    /// Returns the members whose orphans must be dropped now. Each part of a grace is returned only once.
     pub(crate) fn take_over(&self, now: Millis) -> Vec<Over> {
         let mut over = Vec::new();
         self.members.lock().retain(|member, orphaned| {

@@ -1,10 +1,28 @@
-//! The *gate*: whether a member that has started holds enough to serve.
+//! The *gate*: decides whether a starting member holds enough data to serve.
 //!
-//! It does when the data of every member that lives is here, or when all members of a cold cluster agree that there is
-//! none. If some members stay silent, the member serves after a limit with what it has. It does not serve then if it
-//! would show nothing while others serve, or if the members that answer do not take it for one of theirs. One such member
-//! is enough while no other one has sent its data: it will list this member soon, and may be the only one with data.
-//! A snapshot that still arrives is no silence, so the limit need not grow with the cluster.
+//! Serving too early gives clients short lists, but waiting for a member that never answers gives them none. The gate
+//! opens when the data of every living member is here. In a cold cluster, where nobody serves yet, a majority must also
+//! answer. If some members stay silent, it opens after a limit (`gate_limit`, by default 20 s) with what this member
+//! has.
+//!
+//! For example, node A restarts at 0 s. B serves, and sends its own rows, the versioned rows and the orphans. C has
+//! not answered, and is not yet known to be dead, so it may have clients. A waits. If nothing changes, it serves at
+//! 20 s, with the verdict `OpenByLimit`. If the address of C refused connections, no process would run there, and A
+//! would not wait for it. The tests `a_silent_member_holds_the_gate_until_the_limit` and
+//! `a_restarted_member_waits_for_every_live_member_and_for_the_versioned_rows` play this.
+//!
+//! A plain time-out would be simpler, but would open the gate in four cases in which this member knows that its lists
+//! are wrong. In these the gate stays closed beyond the limit, unless the limit is 0:
+//!
+//! - Another member serves, and the load from it is not complete. This member might show nothing while the other has
+//!   everything. This wait has no end.
+//! - At least as many members refuse this one, for other settings or because they do not list it, as agree with it,
+//!   counting itself. This wait has no end either.
+//! - One member does not list this one, and no other has sent the load. It will probably list this member soon, and may
+//!   be the only one with data, as when a single node grows to three. This wait ends 300 s after the limit
+//!   (`UNHEARD_LIMIT`).
+//! - Snapshots are still arriving, and a member that answers has not sent all its rows. So the limit need not grow with
+//!   the amount of data. This wait also ends 300 s after the limit.
 
 use rollcall_core::{MemberId, Millis};
 
@@ -134,7 +152,7 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
     }
 }
 
-/// The reason for [`Verdict::Closed`]. What only an operator can end comes first.
+/// Names the reason for [`Verdict::Closed`]. Of several reasons, it prefers one that only an operator can remove.
 pub(super) fn why_closed(peers: &[PeerProgress]) -> GateWait {
     let has = |contact| peers.iter().any(|p| p.contact == contact);
     if has(Contact::Differs) {
@@ -158,7 +176,8 @@ fn makes_progress(peers: &[PeerProgress]) -> bool {
     peers.iter().any(|p| p.has_sent_lately) && peers.iter().any(|p| p.is_reachable() && !p.is_loaded)
 }
 
-/// True when at least as many members differ from this one, or do not list it, as agree with it. It counts itself.
+/// True when the members that differ from this one, or do not list it, are at least as many as the members that agree
+/// with it. This member counts as one that agrees.
 fn is_stranger(peers: &[PeerProgress]) -> bool {
     let count = |is_so: fn(Contact) -> bool| peers.iter().filter(|p| is_so(p.contact)).count();
     let n_agree = count(|contact| matches!(contact, Contact::Loading | Contact::Ready));

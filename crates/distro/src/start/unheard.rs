@@ -1,11 +1,24 @@
-//! The members whose data a cold start went without.
+//! Remembers the members whose data a cold start went without, and fetches that data when they appear.
 //!
-//! A member that starts cold may not reach the others: their names lead to old addresses, or packets are lost. It cannot
-//! tell that from being the lone survivor, so it serves after the limit of the gate. Until it has heard a majority, its
-//! [`ServingSource`] is its disk snapshot, if it has one, and none of those rows expires. It loads from each of the
-//! others as soon as that one serves.
+//! In a *cold start*, this member finds nobody from whom it could load the state of a running cluster. The others may
+//! be dead. They may also be serving, while their names lead to old addresses or packets are lost. This member cannot
+//! tell which, so it serves after the limit of the gate. But until it has heard a majority, it does not trust the
+//! absence of an instance, and its [`ServingSource`] says so. With a disk snapshot, it serves the rows of the snapshot,
+//! and none of them expires. Without one, it serves only the clients that have come.
 //!
-//! A member that starts meanwhile may have a newer snapshot. It is told that this member has started cold, and so uses it.
+//! For example, node A of three starts at 0 s without a disk snapshot, and all its probes of B and C are lost. At
+//! 20 s it begins to serve. A client asks for a service that has no instance here, and A refuses the query, so that
+//! the client keeps the list that it has. As soon as B or C is seen serving, A loads from it. If neither appears, A
+//! stops counting on them at 320 s (`UNHEARD_LIMIT`), and responds with the empty list. If their addresses refused
+//! connections, they would have no clients, and A would not hold back. The tests
+//! `without_a_snapshot_it_says_empty_only_after_five_minutes` and `members_that_do_not_run_hold_nothing_up` play this.
+//!
+//! It would be simpler to treat the start as finished once the gate is open. But then A would tell callers that
+//! services are empty whose providers are registered at B and C. It would also never get the orphans that they hold, or
+//! the rows of their disk snapshots.
+//!
+//! A member that starts meanwhile may have a newer disk snapshot than A. It is told that A has started cold, and so
+//! uses its own snapshot although A serves.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -55,13 +68,15 @@ struct Awaited {
     snapshot_rank: Option<Millis>,
     /// Members that have served all along and have sent all that they hold. What they lack of their own connections is gone.
     compared: Vec<MemberId>,
-    /// How far these had followed the logs of all members. What they lack may have moved to another member until there.
+    /// How far the members in `compared` had followed the logs of all members. A client that they lack may have moved
+    /// to another member, whose log tells of it by that position.
     must_follow: Vec<Followed>,
     /// Until when the comparison waits for these logs.
     logs_until: Millis,
     /// When this member began to serve.
     since: Millis,
-    /// By then all clients that live have registered again, so that the disk snapshots of others add only dead instances.
+    /// When the wait for further members ends. By then all living clients have registered again, so that the disk
+    /// snapshots of others would add only dead instances.
     until: Millis,
 }
 
@@ -167,8 +182,8 @@ impl Unheard {
         self.awaited.lock().snapshot_rank
     }
 
-    /// What this member tells another one of its cold start, while that one may have a better disk snapshot, lacks the same, or
-    /// still takes part in that start.
+    /// Returns what this member tells the member `id` of its cold start. It tells of it while that member may have a
+    /// better disk snapshot, lacks the same data, or still takes part in that start.
     pub(super) fn told_to(&self, id: MemberId) -> Option<ColdStart> {
         let process = self.members.table().peer(id).and_then(starting_process);
         let awaited = self.awaited.lock();
@@ -327,7 +342,8 @@ fn told_rank(snapshot_rank: Option<Millis>) -> ColdStart {
     ColdStart::Read(snapshot_rank.map(|rank| rank.0))
 }
 
-/// What the lists rest on. A member whose address refuses connections has no clients, so nothing is hidden there.
+/// Decides what the lists of this member rest on. A member whose address refuses connections has no clients, so no
+/// instance is hidden there.
 fn serving_source_of(awaited: &Awaited, others: &[Member], now: Millis) -> ServingSource {
     let listed = || others.iter().filter(|member| member.is_listed);
     let is_unheard = |member: &&Member| awaited.members.get(&member.id).is_some_and(|m| !m.is_heard);
