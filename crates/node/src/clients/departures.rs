@@ -1,4 +1,20 @@
-//! The rows of clients whose connections have ended: how long they stay, and their removal.
+//! Decides how long the instances (*rows*) of a client stay listed after its connection has ended, and then removes
+//! them.
+//!
+//! A closed connection usually means that the process has ended, and callers should stop calling it at once. But it
+//! looks the same when a proxy drops the connections of living clients. The two are told apart by numbers: up to three
+//! connections that end together were closed by their clients, and more were probably dropped. Whether a connection
+//! ended alone is known 100 ms ([`BURST_GAP`]) after its end.
+//!
+//! For example, a node has 600 connections, and from 0 s to 0.3 s a proxy drops those of 300 providers. All 300
+//! instances stay listed. During the next 4 s, 200 providers register again, and each new row takes the place of the
+//! old one. The other rows would go after 2.7 s, but since clients are still coming back, they stay for 5 s. Then the
+//! 100 that have not returned are removed. The test `a_fleet_whose_connections_are_dropped_is_listed_until_it_is_back`
+//! plays this.
+//!
+//! It would be simpler to remove the rows with their connection. But then the restart of a proxy would empty whole
+//! services whose providers all live. One grace for all connections would instead send calls to each crashed process
+//! for seconds.
 //!
 //! | why the connection ended | how long the rows stay |
 //! |---|---|
@@ -9,8 +25,9 @@
 //! | a client that returns slowly is changing its connection | the same |
 //! | this node has cut the client off | until they are registered again, or the client has been silent for `drop_after` |
 //!
-//! Whether a connection ended alone is known [`BURST_GAP`] after its end. Rows go a few clients at a time, so that many
-//! clients that leave together do not block the node.
+//! The time of orphans is `orphan_gone`, by default 15 s, or `orphan_unreachable`, 30 s, while this member is in a
+//! minority. Clients that return slowly get 25 s more (`orphan_slow_extra`). Rows go a few clients at a time, so that
+//! many clients that leave together do not block the node.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -34,8 +51,8 @@ use crate::turn::Turn;
 /// Time for which the rows of dropped clients stay. With the next check and the way to other members, they are gone within
 /// three seconds.
 const RECONNECT_GRACE: Millis = Millis(2_700);
-/// The same if the dropped clients are still coming back at that time. Clients connect again within two seconds, and
-/// official clients register again up to three seconds later.
+/// Time for which the rows of dropped clients stay if such clients are still coming back after `RECONNECT_GRACE`.
+/// Clients connect again within two seconds, and official clients register again up to three seconds later.
 const EXTENDED_RECONNECT_GRACE: Millis = Millis(5_000);
 /// Dropped clients are still coming back if one of them has registered again within this time.
 const RECONNECT_IDLE_TIMEOUT: Millis = Millis(700);
@@ -146,7 +163,8 @@ struct Staying {
 }
 
 impl Staying {
-    /// Counts a connection that ends now. Returns those that end together with it, which may become more.
+    /// Counts a connection that ends now, and returns the group of connections that end together with it. The group may
+    /// still grow.
     fn note_end(&mut self, now: Millis) -> Arc<Group> {
         if self.last_end.is_none_or(|last| now.since(last) > BURST_GAP) {
             self.together = Arc::default();
@@ -306,8 +324,8 @@ impl Departures {
         }
     }
 
-    /// Looks at clients with about `limit` rows, at least at one client. Those whose rows need not stay will leave.
-    /// Returns the time of the next check.
+    /// Checks the clients that are due, and queues for removal each one whose rows need not stay. Stops after about
+    /// `limit` rows, but checks at least one client. Returns the time of the next check.
     fn look(&self, limit: usize, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
         let mut staying = self.staying.lock();
@@ -371,7 +389,8 @@ impl Departures {
             }
             let key = (row.service, row.hash);
             let since = former.get(&key).copied().unwrap_or(now);
-            // The other members hear of both rows from this one, and of the new row first.
+            // If the new row is on this node too, the old one can go at once: the other members hear of both from this
+            // node, and of the new row first.
             if row.is_here || now.since(reached.max(since)) >= HANDOVER_GRACE {
                 due.entry(key.0).or_default().push(key.1);
             } else {
@@ -385,7 +404,7 @@ impl Departures {
 }
 
 impl Component for Departures {
-    /// While no other member lists this node, all rows stay.
+    /// Checks and removes some departed clients. While no other member lists this node, all rows stay.
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         if self.context.engine.is_unlisted() {
             return None;

@@ -1,4 +1,22 @@
-//! Chooses the instances of a caller's list among the own ones and those of the sources.
+//! Chooses the instances in a caller's list, among a service's own instances and those of its fallback sources.
+//!
+//! A service with fewer than `min_instances` usable instances borrows from its *sources*, which are services in other
+//! groups, namespaces or sites. Sources are added whole and in order, until there are enough instances. Only when
+//! callers would have nothing to call do they get a stale list, or unhealthy instances that a protection threshold
+//! shows. A *drain* of a namespace reverses the preference, and moves its callers to another site. The difficulty is
+//! that a caller may ask for one cluster of a service only, and a drain must not leave it without instances.
+//!
+//! For example, `orders` at the site east has one instance in the default cluster and one in the cluster `gpu`. Its
+//! source at west has only the default cluster. At 10:00 an operator drains east, and callers still get both instances
+//! of east, because west cannot serve `gpu`. At 10:05 west gets an instance in `gpu`, and all callers move there. If
+//! that instance is then quarantined at east, they all return. The test
+//! `a_service_stays_whole_until_the_other_site_serves_each_of_its_clusters` plays this.
+//!
+//! It would be simpler to leave out the drained instances whenever the other site has any instance. But then the
+//! callers of `gpu` would get an empty list, although their provider at east still runs.
+//!
+//! A service is split between the sites only if each of them has a cluster that the other lacks. The choice has no
+//! memory and reads no clock: the same lists always give the same result.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,7 +58,7 @@ struct LastResort {
 }
 
 impl Borrower<'_> {
-    /// The choice without regard to drains. Reads only as many sources as it needs.
+    /// Chooses the instances without regard to drains. Reads only as many sources as it needs.
     pub(super) fn choose(&self, sources: &mut dyn Iterator<Item = SourceList>) -> Choice {
         let mut consulted = Vec::new();
         let mut choice = self.top_up(true, &mut sources.inspect(|list| consulted.push(list.clone())));
@@ -54,8 +72,10 @@ impl Borrower<'_> {
         choice
     }
 
-    /// Leaves out all drained instances, or else those of other sites, unless a cluster would lose its last instance. If
-    /// neither list has all clusters, the drained instances serve only those that the other one lacks.
+    /// Chooses the instances while namespaces are drained. Takes the first of these lists that has all clusters of the
+    /// ordinary choice: the list without any drained instance, the list without the drained instances of other sites,
+    /// and the ordinary one. If the first list lacks a cluster, but also has one that the chosen list lacks, callers
+    /// get the first list, and drained instances serve only the clusters that it lacks.
     pub(super) fn choose_around(&self, drained: &DrainedNamespaces, sources: &[SourceList]) -> Choice {
         let is_drained = |view: &ServiceView| drained.contains_key(view.service().namespace());
         let keeps_own = !is_drained(self.own);
@@ -91,7 +111,8 @@ impl Borrower<'_> {
 
     /// Adds to `moved` what callers get of `staying` in the `unserved` clusters.
     fn split(&self, mut moved: Choice, staying: &Choice, unserved: Vec<SmolStr>) -> Choice {
-        // The new list has no protection threshold that would show them as healthy.
+        // A protection threshold may have shown these instances as healthy. The new list has no threshold, so they are
+        // marked as healthy here.
         let kept = |instances: &mut dyn Iterator<Item = &Arc<Instance>>| {
             let kept = instances.filter(|it| unserved.contains(&it.cluster));
             Vec::from_iter(kept.map(|it| {
@@ -142,7 +163,9 @@ impl Borrower<'_> {
         choice
     }
 
-    /// The first current source that is protected, else the first stale one with usable instances, else a stale protected one.
+    /// Finds instances for callers that would have nothing to call. Takes the first current source that has reached its
+    /// protection threshold, else the first stale source with usable instances, else a stale one that has reached its
+    /// threshold.
     fn last_resort(&self, lists: &[SourceList]) -> Option<LastResort> {
         let with = |freshness: Freshness| lists.iter().filter(move |list| list.freshness == freshness);
         let protected = |freshness: Freshness| {
@@ -243,7 +266,7 @@ pub(super) fn own_part<'a>(
     all.chain(remaining.unwrap_or_default())
 }
 
-/// By their real health, whatever a protection threshold shows.
+/// The instances that are enabled, have a weight, and are really healthy, whatever a protection threshold shows.
 pub(super) fn usable(view: &ServiceView) -> impl Iterator<Item = &Arc<Instance>> {
     view.instances().filter(|instance| instance.is_usable())
 }

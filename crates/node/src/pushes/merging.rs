@@ -1,4 +1,21 @@
-//! The subscribed services, and the queue of services whose lists must be pushed.
+//! Keeps the subscribed services, and decides when the list of each is pushed next.
+//!
+//! A push carries the whole list of a service to each subscriber. A single change should arrive at once, but a
+//! deployment makes hundreds of changes in a short time. So each round of pushes (a *fan-out*) opens a *merge window*.
+//! Changes within the window wait for its end, and go out as one list. A change after the window is pushed at once.
+//!
+//! For example, a quiet service on one node begins to change every 2 ms, 1,000 times in all. The first change is
+//! pushed at once, and opens the shortest window, of 5 ms. Once there have been more than 20 changes within a second,
+//! each further one counts as a millisecond of the window, which so grows to about 480 ms. The subscriber gets at most
+//! 30 lists in these 2 s, and no change waits for more than about 500 ms, the default of `push_window_max`. The test
+//! `kf_053_a_thousand_changes_in_two_seconds_make_a_few_pushes` plays this.
+//!
+//! It would be simpler to push each change, but that would send 1,000 whole lists to each subscriber. A fixed delay
+//! avoids that, and `push_delay` sets one. But it also delays the single change that matters most, the removal of a
+//! crashed instance from a quiet service.
+//!
+//! The window also grows with the bytes that this node has sent in the fan-out, and with the length of the list that
+//! each client must parse. The longest of these times counts; see `Topics::note_pushed`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -43,7 +60,8 @@ pub(super) struct Cut {
 }
 
 impl Cut {
-    /// An early fan-out serves only first pushes, so that new subscriptions do not end the window for the others.
+    /// Tells whether this fan-out serves a subscriber. One that has begun within the merge window serves only first
+    /// pushes, so that new subscriptions do not end the window for the others.
     pub(super) fn serves(&self, progress: &Progress) -> bool {
         !self.is_early || progress.is_first_due()
     }
@@ -178,6 +196,8 @@ impl Topics {
                 .value()
                 .clone();
             let topic = topic.lock_arc();
+            // `drop_if_empty` may have removed the entry between the look-up and the lock. A subscriber that was added
+            // to it would never get a push, so the loop looks the service up again.
             if !topic.is_gone {
                 return topic;
             }
