@@ -1,7 +1,22 @@
-//! Who votes. The leader changes the group to fit the list of members, one step at a time.
+//! Lets the leader change the voters of the Raft group to fit the configured list of members, one step at a time.
 //!
-//! A new member first receives all data, and votes when it is up to date. It replaces a member at the same address whose disk
-//! was wiped. A voter is removed when the leader's binding list and most other voters have dropped it, never because it is
+//! Operators list addresses, but Raft counts on disks: a voter must remember its votes and entries. So a member has an
+//! id that stays with its disk. An address may get a new id, and an id a new address. Every 500 ms the leader compares
+//! the group with the list and with the members that answer, and takes the one step that `next_step` returns. There is
+//! no plan to remember, so a new leader simply goes on.
+//!
+//! For example, the nodes A, B and C vote, and A leads. C restarts with a wiped disk, and so with a new id. At its next
+//! check, A adds the new id as a learner, which receives all data and has no vote. At the first check at which the
+//! learner is up to date, it takes the vote of the former id in one change. At the check after that, A forgets the
+//! former id. The test `a_wiped_disk_comes_back_as_a_new_member` plays this, and
+//! `a_wiped_disk_replaces_its_former_self_in_one_step` checks the last two steps.
+//!
+//! It would be simpler to make the listed addresses the voters. But then the empty C would vote at once, and could help
+//! B to win an election although only A and the former C had stored an acknowledged write. And a name server that
+//! forgets a node for a moment would shrink the group.
+//!
+//! So, unless another member replaces it, a voter is removed only when the leader's binding list (from a file or a
+//! setting) and most other voters have dropped it, or by the command of an operator. It is never removed because it is
 //! down. A leader never removes itself: it gives up the lead when it is dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +79,8 @@ pub(crate) struct View {
     pub(crate) up_to_date: BTreeSet<NodeId>,
 }
 
-/// The next step towards the list of members. `None`: the group fits.
+/// Returns the next step that brings the group closer to the list of members, or `None` if no step is needed or
+/// possible now.
 pub(crate) fn next_step(view: &View) -> Option<Step> {
     let voters: BTreeSet<NodeId> = match view.membership.get_joint_config().as_slice() {
         [voters] => voters.clone(),
@@ -160,6 +176,8 @@ fn is_complete(view: &View) -> bool {
 /// Keeps the group in line with the list while this node leads.
 pub(crate) async fn run(node: Arc<RaftNode>) {
     loop {
+        // The index is read before the sleep. Under steady writes, a member would hardly ever hold the very newest
+        // entry.
         let last = node.metrics().last_log_index;
         sleep(CHECK_INTERVAL).await;
         let metrics = node.metrics();
@@ -201,7 +219,8 @@ pub(crate) async fn run(node: Arc<RaftNode>) {
     }
 }
 
-/// `last` is the index of the entry that a member must hold to be up to date.
+/// Collects what the leader knows of the members. `last` is the index of the entry that a member must hold to be up to
+/// date.
 fn view(node: &RaftNode, metrics: &Metrics, last: Option<u64>) -> View {
     let others = node.peers.present().into_iter().map(|other| {
         let here = Here {

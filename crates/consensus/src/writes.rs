@@ -1,7 +1,24 @@
 //! Brings writes to the leader, and waits until this node has applied them.
 //!
-//! Writes that wait at the same time share one entry of the log, and so one sync of each disk. Each write has a number, so
-//! the same write may be sent to several leaders and is still done once.
+//! A client may write at any node, gives up after 3 s, and expects to read its write at that node afterwards. A change
+//! of the leader within that time should not fail the write. But when a leader does not respond, nobody knows whether
+//! it has stored the write. So each write has an id, and is sent again until a leader confirms it or 2.4 s have
+//! passed. The state machine keeps the outcomes of recent ids (`state/once.rs`), and so does a repeated write only
+//! once.
+//!
+//! For example, the leader A is cut off at 0 s. At 0.5 s, node B takes a write and sends it to A, which does not
+//! respond. Soon afterwards B and C elect a new leader. B does not wait for the end of its attempt, which may take
+//! 1.2 s, but sends the write with the same id to the new leader. It responds to its client when it has applied the
+//! entry itself. The test `a_write_does_not_wait_for_a_silent_leader_when_another_member_leads_in_time` plays this, and
+//! `a_leader_that_does_not_know_a_repeated_write_is_noticed` shows that the simulation fails without the ids.
+//!
+//! It would be simpler to send each write once, but then every election would fail writes. Repeating it without an id
+//! is worse: if A had already replicated the write, the repetition could undo a later write of another client, or
+//! report a conflict with itself.
+//!
+//! At most two entries of this node are under way at a time. Writes that come meanwhile share the next entry of the
+//! log, and so one fsync of each disk. A write that does not fit into an entry of 256 KiB travels in pieces, so that
+//! it does not hold up the heartbeats of the leader, and gets more time while it makes progress.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -143,7 +160,7 @@ impl Writes {
                 deadline = Instant::now() + WRITE_TIMEOUT;
                 done
             }
-            // An attempt may last beyond the deadline.
+            // An attempt may last beyond the deadline, so the caller has a time-out of its own.
             _ => match timeout_at(deadline, self.enqueue(write, deadline)?).await {
                 Ok(Ok(done)) => done,
                 _ => return Err(self.0.node.no_leader()),
@@ -232,8 +249,8 @@ impl Writes {
     }
 }
 
-/// Returns to the caller's task once. An HTTP connection then reads its socket, and drops the request if the client has closed
-/// it. Such a client may have written something newer at another node since.
+/// Yields to the caller's task once, so that it can cancel the write. An HTTP connection then reads its socket, and
+/// drops the request if the client has closed it. Such a client may have written something newer at another node since.
 ///
 /// `tokio::task::yield_now` would not keep the order of writes that one task begins together.
 async fn let_caller_cancel() {
@@ -285,7 +302,8 @@ fn pieces(write: &Write, parcel: WriteId) -> Vec<Piece> {
 
 /// Puts writes together into entries, as long as the store runs.
 async fn run(node: Arc<RaftNode>, mut queue: mpsc::Receiver<Waiting>) {
-    // Tasks of their own would begin in any order, and so would the writes of one import.
+    // The batches are futures of this one task. Tasks of their own would begin in any order, and so would the writes of
+    // one import.
     let (mut under_way, mut left_over) = (FuturesUnordered::new(), None);
     loop {
         tokio::select! {

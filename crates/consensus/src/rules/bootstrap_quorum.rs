@@ -18,7 +18,8 @@ pub(crate) fn n_members(listed: &ConfiguredMembers, expected: Option<usize>, age
     listed.members.len().max(expected.unwrap_or(assumed))
 }
 
-/// True while the list is too short for that majority, and may still grow in time.
+/// True while an empty node should wait for more members. For example, three are expected, but DNS returns only this
+/// node at first. One is no majority of three, so it waits up to 30 s for a longer answer.
 pub(crate) fn awaits_list(listed: &ConfiguredMembers, expected: Option<usize>, age: Duration) -> bool {
     age < DISCOVERY_TIMEOUT && listed.members.len() * 2 <= n_members(listed, expected, age)
 }
