@@ -1,4 +1,21 @@
-//! The mirror of one member. Each input only marks services, and [`Machine::work`] compares their whole lists.
+//! Drives the mirroring between one member and Nacos: finds the services that need a look, and compares both sides of
+//! each.
+//!
+//! What this member must send to Nacos or take from it depends on many inputs: local registrations, pushes and
+//! responses of Nacos, lost connections, timers, and changes of the owner. They come in any order. So an input only
+//! records what it has learned, and *marks* its services. [`Machine::work`] then takes up to 64 marked services at a
+//! time, and derives what to do from their whole present lists.
+//!
+//! For example, a cluster of three members mirrors to three Nacos nodes, one of which is down. At 0 s a provider
+//! registers at Rollcall. The registration itself does nothing for the bridge. Within 100 ms, [`Machine::tick`] at the
+//! owner and at the deputy sees that a change counter of the registry has risen, and marks the service. Each of the two
+//! finds that Nacos lacks its copy, and exports the whole list. A connection to the dead node fails, which marks its
+//! services again. By 2 s the two copies are at the two living nodes. The test
+//! `the_two_copies_are_at_different_nodes_also_when_one_is_down` plays this.
+//!
+//! It would be simpler to forward each registration and deregistration as it happens. But then every write would pay
+//! for the bridge, and changes would have to be queued while Nacos is away. After a lost connection or a change of the
+//! owner, the whole list would be needed all the same.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -21,7 +38,8 @@ pub const TICK: Millis = Millis(100);
 const STALL: Millis = Millis::secs(2);
 /// Time for which a service stays subscribed after a client here has last waited for it.
 const AWAITED: Millis = Millis::secs(90);
-/// Most such services. Others are found by their names, some seconds later.
+/// Largest number of services that are subscribed because a client waits for them. Further ones are found by their
+/// names, some seconds later.
 const MAX_AWAITED: usize = 10_000;
 /// Services in one call of [`Machine::work`].
 const SLICE: usize = 64;
@@ -198,7 +216,8 @@ impl Machine {
         all.collect()
     }
 
-    /// Lets these instances go, or holds them for an operator.
+    /// Accepts the removal of these persistent instances if `are_allowed`. Otherwise holds them until an operator
+    /// decides.
     pub fn decide_removals(&mut self, removals: Vec<(ServiceKey, RowKey)>, are_allowed: bool) {
         for (key, row) in removals {
             let service = self.services.get_mut(&key);
@@ -224,7 +243,8 @@ impl Machine {
         n_held
     }
 
-    /// Finds the services that have changed here, and those whose time has come. So no write pays for the bridge.
+    /// Marks the services that have changed here, and the services whose timers are due. It polls the change counters
+    /// of the registry, so that no write pays for the bridge.
     pub fn tick(&mut self, registry: &Registry, now: Millis) {
         self.heed_stall(now);
         self.last_tick = now;
@@ -245,6 +265,7 @@ impl Machine {
         }
     }
 
+    /// Forgets the lists of Nacos after a pause of this process, in which another member may have imported newer ones.
     fn heed_stall(&mut self, now: Millis) {
         if now.since(self.last_tick) > STALL {
             self.last_tick = now;
@@ -263,6 +284,8 @@ impl Machine {
         let view = Some(member.view());
         if self.view != view {
             (self.view, self.peers_exported) = (view, None);
+            // Any service may have another owner or deputy now, so all are marked. Without the remembered counters, the
+            // tick also marks the services that exist only here.
             let known = self.names.values().flatten().chain(self.services.keys());
             self.marked.extend(known.cloned());
             self.services

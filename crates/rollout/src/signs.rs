@@ -1,4 +1,12 @@
-//! Finds out what events, traces and surveys say about the chosen units: a failure, an orderly departure, a restart, a move.
+//! Tells a process that the new content has broken from one that is merely redeployed, by events, traces and surveys.
+//!
+//! Both stop listening, so the simple rule that each end of a listener is a failure would withdraw good contents during any
+//! deployment. For example, a process with its own address has the new content. It deregisters at 0 s, and its listener ends at
+//! 0.3 s. That is an orderly *departure*, which only stops the wait. If its successor fetches the content and becomes healthy, the
+//! step goes on. If the successor fetches and then starts again, or is not back 60 s after the fetch (or one wait, if that is
+//! longer), the content has broken its start: a *failure*. A second restart is a *loss*, which pauses the rollout. An end without
+//! a deregistration within 500 ms is a failure too. The test `an_address_may_restart_once_which_tries_what_is_read_at_the_start`
+//! plays the restarts. `lib.rs` defines units, hosts and traces, and `troubles.rs` decides which troubles count.
 
 mod supposed_moves;
 
@@ -38,7 +46,7 @@ const FETCHES_OF_A_START: usize = 3;
 /// What has happened at a unit that is an address, and so can restart.
 #[derive(Debug, Default)]
 struct AddressHistory {
-    /// The last ones.
+    /// The times and channels of its last fetches.
     fetches: Vec<(Time, Channel)>,
     /// When it was last seen to listen with the content.
     confirmed: Time,
@@ -74,7 +82,7 @@ pub(crate) struct Signs {
     /// When traces have come last, on the monotonic clock.
     pub(crate) traced_at: u64,
     ends: BTreeMap<SmolStr, PendingEnd>,
-    /// The last one of each unit.
+    /// The last supposed move of each unit.
     supposed_moves: BTreeMap<SmolStr, Trace>,
     addresses: BTreeMap<SmolStr, AddressHistory>,
     /// Failures in a row, where the health path has passed, by host.
@@ -137,8 +145,8 @@ impl Signs {
         }
     }
 
-    /// A process that shuts down may leave other instances to its connection or its heartbeats. One that becomes unhealthy or
-    /// disabled at another port may be of another process.
+    /// True when a sign belongs to an orderly shutdown. A process may deregister one instance, and let its others end with its
+    /// connection or heartbeats. But an instance that becomes unhealthy or disabled at another port may be of another process.
     fn is_part_of_departure(&self, host: &str, sign: &Sign) -> bool {
         let instance = Source::Instance(sign.endpoint.clone());
         match sign.cause {
@@ -270,7 +278,7 @@ impl Signs {
             || now.wall.0 >= fetched.0 + ABSENCE_TIMEOUT.max(rollout.plan.wait.0)
     }
 
-    /// A departure that counts, and for which it is time to pause. A process that starts gets its own time.
+    /// Finds a loss, or a departure of 60 s ago, for which the rollout must pause. A process that is starting gets its own time.
     pub(crate) fn overdue(&self, rollout: &Rollout, now: Clocks) -> Option<(&Source, &Trouble)> {
         let late = self.troubles.hosts().find_map(|(host, troubles)| {
             let is_late = |trouble: &Trouble| {
@@ -400,7 +408,7 @@ impl Signs {
         }
     }
 
-    /// A client that ends between two long polls leaves no trace of its end, but one of its fetch.
+    /// True when a client has fetched the content and vanished. An end between two long polls leaves no trace of its own.
     fn has_ended_at_fetch(&self, host: &str, entry: &SmolStr, now: Clocks) -> bool {
         let has_not_listened = |history: &AddressHistory| {
             history

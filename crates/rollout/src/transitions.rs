@@ -1,4 +1,21 @@
-//! How a rollout starts, goes to its next step, and obeys a person.
+//! Computes the next state of a rollout when it starts, passes a step, or gets a command of a person.
+//!
+//! A plan names only numbers, by default one listener, then 10 % and then 50 %. But several applications may read one
+//! configuration, and a content may break only one of them. So the listeners are divided into *groups*, one for each
+//! application, and a group should be tried on one unit before more of its units get the content. Where the steps of
+//! the plan would not do that, `Rollout::advanced` inserts a `Step::Each`, which takes one unit of each untried group.
+//!
+//! For example, five web servers and five workers read a configuration, and the new content crashes only the workers.
+//! At 0 s one web server gets it, and passes its wait, by default of 2 minutes. Before the rollout reaches half of the
+//! listeners, exactly one worker gets the content. It crashes, the content is withdrawn, and the other four workers
+//! never see it. The test `each_application_is_tried_and_one_without_a_signal_waits_for_a_person` plays this.
+//!
+//! It would be simpler to take any listeners until the number of the step is reached. But then all steps could consist
+//! of web servers, and the promotion would crash all five workers at once.
+//!
+//! The methods that start, advance or command a rollout return a new `Rollout`, which the caller writes to the store.
+//! So the same code can rehearse all steps for a preview. `watch.rs` decides when a step has passed, and `choice.rs`
+//! which units come next.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -144,14 +161,14 @@ impl Rollout {
         next.refilled(&[], survey, now)
     }
 
-    /// Judges the moves from now on against this survey.
+    /// Takes the numbers of connections in `survey` as the baseline against which later moves are judged.
     fn forget_moves(&mut self, survey: &Survey) {
         self.connections_at = survey.connections_at();
         self.connections_at.retain(|_, count| *count > 1);
         self.second_tries.clear();
     }
 
-    /// The same step, with other units in the place of those that are `gone` or excused.
+    /// Returns the rollout at the same step, with other units in the place of the units that are `gone` or excused.
     pub(crate) fn refilled(&self, gone: &[SmolStr], survey: &Survey, now: Time) -> Self {
         let mut next = self.turned(State::Running, None, now);
         next.excuse(gone);
@@ -169,7 +186,8 @@ impl Rollout {
         next
     }
 
-    /// Notes what has not counted in the step that ends. `gone` are the units among that.
+    /// Records the findings that have not counted in the step that ends, and excuses the units among them, which are in
+    /// `gone`.
     pub(crate) fn tolerate(&mut self, findings: Vec<RolloutFinding>, gone: &[SmolStr]) {
         self.n_tolerated = self.n_tolerated.saturating_add(findings.len());
         self.tolerated.extend(findings);
@@ -226,7 +244,8 @@ impl Rollout {
         next
     }
 
-    /// A group has passed if a unit was in it for the whole step. A unit that has changed its group tries that one next.
+    /// Marks the groups that have passed the step. A group has passed if one of its chosen units was in it for the
+    /// whole step. A unit that has changed its group tries its new group next.
     fn note_passed(&mut self, survey: &Survey) {
         let tried_before: BTreeSet<_> = self
             .groups
@@ -314,8 +333,8 @@ impl Rollout {
         }
     }
 
-    /// A unit of a group whose step only a person can judge, of one that has never had a signal if there is such. Who has let
-    /// the last step begin is not asked again.
+    /// Finds a unit of a group that has no health signal, so that only a person can judge its step. Prefers a group
+    /// that has never had a signal. A person who has let the last step begin is not asked again.
     pub(crate) fn blind_unit(&self, survey: &Survey) -> Option<BlindUnit> {
         let mut groups = BTreeMap::<u64, Vec<&SmolStr>>::new();
         let mut judged = BTreeSet::new();

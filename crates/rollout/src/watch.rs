@@ -1,5 +1,21 @@
-//! What the leader has seen of one rollout, and what follows from it. A new leader begins with an empty watch, reads the
-//! events and traces of the step, and waits anew.
+//! Collects what the leader sees of one rollout, and decides when it goes on, pauses or is withdrawn.
+//!
+//! A step should pass only if its listeners have really run with the new content for the whole wait, and the leader
+//! could have seen them fail. So the wait runs only while no chosen listener is behind or has departed, and all members
+//! respond. After any such break it begins anew. `Watch::decide` looks for a failure first, then for reasons to pause
+//! or to hold, and only then at the end of the wait.
+//!
+//! For example, the first step chooses one of 20 processes at 0 s, and that process never fetches the content. Nothing
+//! fails, but the wait does not begin. After 60 s (`ABSENCE_TIMEOUT`) the rollout pauses, and names the address. A
+//! person resumes it, another process takes the place of the first, and the wait begins when that one has the content.
+//! The test `a_listener_that_is_behind_or_absent_holds_the_step_until_a_person_replaces_it` plays this.
+//!
+//! It would be simpler to start a timer with the step, and to go on if no failure was reported until it ends. But then
+//! this step would pass although nobody has tried the content. So would a step whose failure was seen only by a member
+//! that does not respond.
+//!
+//! A watch lives only in the memory of the leader. A new leader begins with an empty one, reads the events and traces
+//! of the step, and waits anew. So a change of the leader can lengthen a step, but not shorten it.
 
 use rollcall_api_types::events::Event;
 use rollcall_api_types::rollouts::{
@@ -24,9 +40,9 @@ const MAX_SHOWN: usize = 200;
 /// The observations of one leader about one rollout. Times are milliseconds of the monotonic clock.
 #[derive(Debug, Default)]
 pub struct Watch {
-    /// `changed` of the rollout that the rest is about.
+    /// The value of `Rollout::changed` to which the other fields belong.
     stage: Time,
-    /// Its `heeded_since`.
+    /// The value of `Rollout::heeded_since` at that time. When it changes, all signs so far are forgotten.
     heeded_since: Time,
     signs: Signs,
     survey: Option<Survey>,
@@ -137,7 +153,8 @@ impl Watch {
         self.has_new_survey = true;
     }
 
-    /// What keeps the wait from running, beside departures.
+    /// Finds a member that does not respond, or a listener that is behind. Either keeps the wait from running, as a
+    /// departure does.
     fn hold_in(&self, rollout: &Rollout, survey: &Survey, now: Time) -> Option<RolloutFinding> {
         if let Some(member) = survey.missing.first() {
             let cause = match member.reason {
@@ -238,7 +255,8 @@ impl Watch {
         self.after_departure(rollout, now)
     }
 
-    /// A supervisor that restarts a crashed process makes it look moved. So the rollout remembers who follows a supposed move.
+    /// Returns the rollout with other units in the place of the `moved` ones. A supervisor that restarts a crashed
+    /// process makes it look moved. So the rollout remembers which units follow a supposed move.
     fn with_replacements(&self, rollout: &Rollout, moved: &[SmolStr], survey: &Survey, now: Time) -> Rollout {
         let mut next = rollout.refilled(moved, survey, now);
         let is_in_doubt =
@@ -257,6 +275,8 @@ impl Watch {
     /// The rollout after its step, if that has passed.
     fn after_wait(&mut self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
         let survey = self.survey_ahead(rollout)?;
+        // The wait must be over at the time up to which both the survey and the traces are complete. A later failure
+        // may not have been reported yet.
         if !self.is_due(rollout, survey.began.min(self.traced_until))
             || self.suspicion(rollout, now).is_some()
         {
@@ -282,7 +302,7 @@ impl Watch {
         Some(next)
     }
 
-    /// What may turn out as a bad sign in a moment.
+    /// Finds a trouble that may soon turn out as a failure. The step does not end while there is one.
     fn suspicion(&self, rollout: &Rollout, now: Clocks) -> Option<RolloutFinding> {
         let check = (self.check_streak > 0).then(|| finding(Cause::CheckUrl, None, now.wall));
         self.signs.troubles.grave_suspicion(rollout, now).or(check)
