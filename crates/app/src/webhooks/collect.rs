@@ -51,8 +51,8 @@ struct Receivers {
 }
 
 impl Receivers {
-    /// The ids of those that want an event.
-    fn of(&self, kind: WebhookEventType, name: Option<[&str; 3]>) -> Vec<u64> {
+    /// The ids of the webhooks whose filters match this event.
+    fn matching_ids(&self, kind: WebhookEventType, name: Option<[&str; 3]>) -> Vec<u64> {
         let all = self.ids.iter().zip(&self.filters);
         all.filter(|(_, filter)| wants(filter, kind, name))
             .map(|(id, _)| *id)
@@ -211,7 +211,8 @@ impl Collector {
             let (events, cursor) = config_events::read(app, self.checkpoint.cursor..end).await?;
             collection.checkpoint.cursor = cursor;
             for event in events {
-                let mut ids = receivers.of(event.kind, Some(event.name.each_ref().map(|part| part.as_str())));
+                let mut ids =
+                    receivers.matching_ids(event.kind, Some(event.name.each_ref().map(|part| part.as_str())));
                 ids.retain(|id| *id < event.version);
                 let message = message(event.id, &event.payload, None, app.executor().now());
                 collection
@@ -356,7 +357,7 @@ fn report(
     let (state, addresses) = subject_events::present(app, subject, seen);
     let (kinds, next) = before.followed_by(subject, state, now.wall);
     for kind in kinds {
-        let ids = receivers.of(kind, subject.name());
+        let ids = receivers.matching_ids(kind, subject.name());
         if !ids.is_empty() {
             let payload = subject_events::payload(app, kind, subject, before, state, &addresses);
             let id = format!(
