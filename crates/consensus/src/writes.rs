@@ -16,9 +16,9 @@
 //! is worse: if A had already replicated the write, the repetition could undo a later write of another client, or
 //! report a conflict with itself.
 //!
-//! At most two entries of this node are under way at a time. Writes that come meanwhile share the next entry of the
-//! log, and so one fsync of each disk. A write that does not fit into an entry of 256 KiB travels in pieces, so that
-//! it does not hold up the heartbeats of the leader, and gets more time while it makes progress.
+//! At most two batches of writes of this node are under way at a time. Writes that come meanwhile share the next entry
+//! of the log, and so one fsync of each disk. A write that does not fit into an entry of 256 KiB travels in pieces, so
+//! that it does not hold up the heartbeats of the leader, and gets more time while it makes progress.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

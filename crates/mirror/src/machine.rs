@@ -9,8 +9,8 @@
 //! For example, a cluster of three members mirrors to three Nacos nodes, one of which is down. At 0 s a provider
 //! registers at Rollcall. The registration itself does nothing for the bridge. Within 100 ms, [`Machine::tick`] at the
 //! owner and at the deputy sees that a change counter of the registry has risen, and marks the service. Each of the two
-//! finds that Nacos lacks its copy, and exports the whole list. A connection to the dead node fails, which marks its
-//! services again. By 2 s the two copies are at the two living nodes. The test
+//! finds that Nacos lacks its copy, and exports the whole list. If a connection goes to the dead node, its failure
+//! marks its services again. By 2 s the two copies are at the two living nodes. The test
 //! `the_two_copies_are_at_different_nodes_also_when_one_is_down` plays this.
 //!
 //! It would be simpler to forward each registration and deregistration as it happens. But then every write would pay

@@ -3,7 +3,8 @@
 //! A plan names only numbers, by default one listener, then 10 % and then 50 %. But several applications may read one
 //! configuration, and a content may break only one of them. So the listeners are divided into *groups*, one for each
 //! application, and a group should be tried on one unit before more of its units get the content. Where the steps of
-//! the plan would not do that, `Rollout::advanced` inserts a `Step::Each`, which takes one unit of each untried group.
+//! the plan would not do that, `Rollout::advanced` inserts a `Step::Each`, which takes only the first units of the
+//! untried groups.
 //!
 //! For example, five web servers and five workers read a configuration, and the new content crashes only the workers.
 //! At 0 s one web server gets it, and passes its wait, by default of 2 minutes. Before the rollout reaches half of the

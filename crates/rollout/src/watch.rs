@@ -1,9 +1,9 @@
 //! Collects what the leader sees of one rollout, and decides when it goes on, pauses or is withdrawn.
 //!
 //! A step should pass only if its listeners have really run with the new content for the whole wait, and the leader
-//! could have seen them fail. So the wait runs only while no chosen listener is behind or has departed, and all members
-//! respond. After any such break it begins anew. `Watch::decide` looks for a failure first, then for reasons to pause
-//! or to hold, and only then at the end of the wait.
+//! could have seen them fail. So the wait runs only while no chosen listener is behind, no departure counts (see
+//! `troubles.rs`), and all members respond. After any such break it begins anew. `Watch::decide` looks for a failure
+//! first, then for reasons to pause or to hold, and only then at the end of the wait.
 //!
 //! For example, the first step chooses one of 20 processes at 0 s, and that process never fetches the content. Nothing
 //! fails, but the wait does not begin. After 60 s (`ABSENCE_TIMEOUT`) the rollout pauses, and names the address. A

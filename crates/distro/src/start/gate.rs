@@ -8,11 +8,12 @@
 //! For example, node A restarts at 0 s. B serves, and sends its own rows, the versioned rows and the orphans. C has
 //! not answered, and is not yet known to be dead, so it may have clients. A waits. If nothing changes, it serves at
 //! 20 s, with the verdict `OpenByLimit`. If the address of C refused connections, no process would run there, and A
-//! would not wait for it. The tests `a_silent_member_holds_the_gate_until_the_limit` and
+//! would not wait for it. Nor would it once C is declared dead, because B then sends the rows of C as orphans. The
+//! tests `a_silent_member_holds_the_gate_until_the_limit` and
 //! `a_restarted_member_waits_for_every_live_member_and_for_the_versioned_rows` play this.
 //!
-//! A plain time-out would be simpler, but would open the gate in four cases in which this member knows that its lists
-//! are wrong. In these the gate stays closed beyond the limit, unless the limit is 0:
+//! A plain time-out would be simpler, but would open the gate in four cases in which the lists of this member are
+//! probably wrong. In these the gate stays closed beyond the limit, unless the limit is 0:
 //!
 //! - Another member serves, and the load from it is not complete. This member might show nothing while the other has
 //!   everything. This wait has no end.

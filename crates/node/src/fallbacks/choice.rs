@@ -73,9 +73,9 @@ impl Borrower<'_> {
     }
 
     /// Chooses the instances while namespaces are drained. Takes the first of these lists that has all clusters of the
-    /// ordinary choice: the list without any drained instance, the list without the drained instances of other sites,
-    /// and the ordinary one. If the first list lacks a cluster, but also has one that the chosen list lacks, callers
-    /// get the first list, and drained instances serve only the clusters that it lacks.
+    /// ordinary choice: the list without drained instances (but for shared persistent ones), the list without the
+    /// drained instances of other sites, and the ordinary one. If the first list lacks a cluster, but also has one that
+    /// the chosen list lacks, callers get the first list, and drained instances serve only the clusters that it lacks.
     pub(super) fn choose_around(&self, drained: &DrainedNamespaces, sources: &[SourceList]) -> Choice {
         let is_drained = |view: &ServiceView| drained.contains_key(view.service().namespace());
         let keeps_own = !is_drained(self.own);
