@@ -224,10 +224,7 @@ mod tests {
             assert_eq!(help.kind(), ErrorKind::DisplayHelp, "{path:?}");
             let help = help.to_string();
             let widest = help.lines().map(str::len).max().unwrap();
-            // The flags of this command alone fill the screen, and its example takes three more lines.
-            let is_long = path == ["config", "rollout", "start"];
-            let most_lines = if is_long { 33 } else { 30 };
-            if help.lines().count() > most_lines || widest > 100 || !help.contains("--node") {
+            if help.lines().count() > 30 || widest > 100 || !help.contains("--node") {
                 faults.push(format!(
                     "{path:?}: {} lines, {widest} columns",
                     help.lines().count()

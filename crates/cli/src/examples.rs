@@ -55,7 +55,6 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "rollcall config rollback orders.yaml 3 -n prod --note 'the new pool is too small'",
     "rollcall config gray put orders.yaml new.yaml --ip 10.0.0.7,10.0.0.8",
     "rollcall config gray put orders.yaml new.yaml --tag canary",
-    "rollcall config rollout start orders.yaml new.yaml -n prod --health-path /actuator/health",
     "rollcall config take-over app.yaml feature.new -n prod --from test",
     "rollcall secrets set orders.yaml db -n prod --value-file db-password",
     "rollcall namespaces add prod --name Production --production",
