@@ -20,7 +20,7 @@ counters! {
     }
 }
 
-/// The setting `compress_lists`, and its metrics. By default it is off.
+/// The setting `compress_lists`, and its metrics. `Default` compresses nothing.
 #[derive(Debug, Default)]
 pub(crate) struct ListCompression {
     is_on: bool,

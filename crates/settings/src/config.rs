@@ -188,11 +188,20 @@ impl Config {
             .collect()
     }
 
-    /// The setting `compress_lists`. It is read from `given`, because this released struct cannot get a field.
+    /// The setting `compress_lists`.
     pub fn compresses_lists(&self) -> bool {
-        let mut given = self.given.iter().filter(|given| given.key == "compress_lists");
-        Draft::defaults()
-            .is_ok_and(|mut draft| given.all(|given| draft.set(given).is_ok()) && draft.naming.compress_lists)
+        self.read_again("compress_lists")
+            .is_some_and(|draft| draft.naming.compress_lists)
+    }
+
+    /// The defaults, with the values that were given for `key`. Newer settings are read so, because this released struct cannot get
+    /// a field. The values were checked when they were loaded.
+    fn read_again(&self, key: &str) -> Option<Draft> {
+        let mut draft = Draft::defaults().ok()?;
+        for given in self.given.iter().filter(|given| given.key == key) {
+            draft.set(given).ok()?;
+        }
+        Some(draft)
     }
 
     /// The socket address of `port`.

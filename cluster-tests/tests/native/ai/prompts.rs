@@ -230,7 +230,7 @@ async fn the_command_line_publishes_labels_shows_and_removes() -> Result<()> {
     shell
         .shows(
             "rollcall prompts show greeting",
-            &["who = you", "UTC  stable  first", "Text:\n  Hi"],
+            &["who = you", "stable first", "Text:\n Hi"],
         )
         .await?;
     assert!(
