@@ -1,10 +1,12 @@
 //! Runs the `console` blocks of the documents, and compares what the commands print with the lines below them.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::Cluster;
+use cluster_tests::command_line::Printed;
 use cluster_tests::users::ADMIN_PASSWORD;
 use cluster_tests::wait::try_eventually;
 use rustix::process::Signal;
@@ -36,20 +38,92 @@ fn varies(line: &[&str], at: usize) -> bool {
     is_age || is_version || VARYING.iter().any(|start| word.starts_with(start))
 }
 
-/// Checks that the output has the lines of the document, in their order.
-fn compare(output: &str, shown: &str) -> Result<()> {
-    let mut lines = output
-        .lines()
-        .map(|line| line.split_whitespace().collect::<Vec<_>>());
-    for line in shown.lines() {
-        let wanted: Vec<_> = line.split_whitespace().collect();
-        let fits = |words: Vec<&str>| {
-            words.len() == wanted.len()
-                && (0..words.len()).all(|at| wanted[at] == words[at] || varies(&wanted, at))
-        };
-        ensure!(lines.any(fits), "no line {line:?} in:\n{output}");
+/// Stands in a session for a word that a test does not compare.
+pub(super) const ANY_WORD: &str = "<any>";
+/// A line by which a page says that it leaves out some output.
+const OMISSION: &str = "...";
+/// The beginning of each line that the program writes to standard error.
+const COMPLAINT: &str = "rollcall: ";
+
+/// Splits a text into its runs of letters and digits, and the single characters between them.
+fn tokens(text: &str) -> impl Iterator<Item = &str> {
+    let mut rest = text;
+    std::iter::from_fn(move || {
+        let run = rest.find(|c: char| !c.is_alphanumeric()).unwrap_or(rest.len());
+        let (token, after) = rest.split_at(run.max(rest.chars().next()?.len_utf8()));
+        rest = after;
+        Some(token)
+    })
+}
+
+/// Replaces whole tokens, so that the port 8848 is not found in 18848.
+pub(super) fn replace_tokens(text: &str, values: &Values) -> String {
+    tokens(text)
+        .map(|token| values.get(token).map_or(token, String::as_str))
+        .collect()
+}
+
+/// The real values of the numbers and ids that a page shows.
+pub(super) type Values = BTreeMap<String, String>;
+
+/// How the output of a command is compared with the lines of a document.
+#[derive(Default)]
+pub(super) struct Comparison<'a> {
+    /// The document shows all lines of the standard output, except where it has an [`OMISSION`].
+    pub(super) is_whole: bool,
+    /// Numbers and ids that a node chooses, such as that of a proposal. Later commands get the value that was printed in their place.
+    pub(super) stand_ins: &'a [&'a str],
+}
+
+impl Comparison<'_> {
+    /// The values of the stand-ins of a line, if the printed line fits it.
+    fn fit(&self, printed: &str, shown: &str) -> Option<Values> {
+        let [words, wanted] = [printed, shown].map(|line| line.split_whitespace().collect::<Vec<_>>());
+        if words.len() != wanted.len() {
+            return None;
+        }
+        let mut values = Values::new();
+        for (at, (word, wanted_word)) in words.iter().zip(&wanted).enumerate() {
+            let mut fits = tokens(word).count() == tokens(wanted_word).count();
+            for (token, wanted_token) in tokens(word).zip(tokens(wanted_word)) {
+                if self.stand_ins.contains(&wanted_token) {
+                    values.insert(wanted_token.into(), token.into());
+                } else {
+                    fits &= token == wanted_token;
+                }
+            }
+            if !fits && *wanted_word != ANY_WORD && !varies(&wanted, at) {
+                return None;
+            }
+        }
+        Some(values)
     }
-    Ok(())
+
+    /// Checks that the output has these lines, in their order.
+    fn has_lines(&self, output: &str, shown: &[&str]) -> Result<Values> {
+        let (mut lines, mut values) = (output.lines(), Values::new());
+        for line in shown.iter().filter(|line| **line != OMISSION) {
+            let found = lines.find_map(|printed| self.fit(printed, line));
+            values.extend(found.with_context(|| format!("no line {line:?} in:\n{output}"))?);
+        }
+        Ok(values)
+    }
+
+    /// Checks the exit code and both outputs of a command.
+    fn check(&self, printed: &Printed, code: i32, shown: &[&str]) -> Result<Values> {
+        ensure!(printed.code == code, "{printed:?}");
+        let (complaints, lines): (Vec<&str>, Vec<&str>) =
+            shown.iter().partition(|line| line.starts_with(COMPLAINT));
+        let may_omit = !self.is_whole || lines.contains(&OMISSION);
+        ensure!(
+            may_omit || printed.output.lines().count() == lines.len(),
+            "the document shows {} lines of:\n{}",
+            lines.len(),
+            printed.output
+        );
+        self.has_lines(&printed.error, &complaints)?;
+        self.has_lines(&printed.output, &lines)
+    }
 }
 
 /// Returns the number of commands.
@@ -71,26 +145,49 @@ async fn run_examples(document: &str, cluster: &Cluster) -> Result<usize> {
 
 /// Runs each line that begins with `$`, and compares its output with the lines below it. Returns the number of commands.
 pub(crate) async fn run_session(shell: &Shell, session: &str) -> Result<usize> {
+    run_session_with(shell, session, &Comparison::default()).await
+}
+
+/// Like [`run_session`]. A command must succeed, unless `echo $?` follows it with another exit code.
+///
+/// Each command gets a new shell, so `export` needs a file in `BASH_ENV` that keeps the variables.
+pub(super) async fn run_session_with(
+    shell: &Shell,
+    session: &str,
+    comparison: &Comparison<'_>,
+) -> Result<usize> {
     let text = format!("\n{session}");
     let mut jobs: Vec<Job> = Vec::new();
-    for example in text.split("\n$ ").skip(1) {
+    let mut values = Values::new();
+    let mut examples = text.split("\n$ ").skip(1).peekable();
+    while let Some(example) = examples.next() {
         let (line, shown) = example.split_once('\n').unwrap_or((example, ""));
+        let mut line = replace_tokens(line, &values);
+        let shown: Vec<_> = shown.lines().collect();
         if let Some(number) = line.strip_prefix("kill -9 %") {
             jobs[number.parse::<usize>()? - 1].signal(Signal::KILL)?;
+        } else if let Some(number) = line.strip_prefix("kill %") {
+            jobs[number.parse::<usize>()? - 1].signal(Signal::TERM)?;
+        } else if let Some(number) = line.strip_prefix("wait %") {
+            let code = jobs[number.parse::<usize>()? - 1].exit_code().await?;
+            ensure!(code == 0, "{line}: exit code {code}");
         } else if let Some(line) = line.strip_suffix(" &") {
             let job = shell.start(line)?;
-            try_eventually(PATIENCE, || async { compare(&job.output(), shown) })
+            try_eventually(PATIENCE, || async { comparison.has_lines(&job.output(), &shown) })
                 .await
                 .context(line.to_owned())?;
             jobs.push(job);
         } else {
-            // People type slowly enough for each change to reach all nodes.
-            let attempt = || async {
-                let printed = shell.run(line).await?;
-                ensure!(printed.code == 0, "{printed:?}");
-                compare(&printed.output, shown)
+            let code = match examples.next_if(|next| next.starts_with("echo $?\n")) {
+                Some(echo) => echo.lines().nth(1).unwrap_or_default().parse()?,
+                None => 0,
             };
-            try_eventually(PATIENCE, attempt).await.context(line.to_owned())?;
+            if line.starts_with("export ") {
+                line.push_str(r#" && export -p >"$BASH_ENV""#);
+            }
+            // People type slowly enough for each change to reach all nodes.
+            let attempt = || async { comparison.check(&shell.run(&line).await?, code, &shown) };
+            values.extend(try_eventually(PATIENCE, attempt).await.context(line.clone())?);
         }
     }
     Ok(text.matches("\n$ ").count())

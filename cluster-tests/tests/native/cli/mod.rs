@@ -18,6 +18,8 @@ mod saved_contents;
 mod services;
 pub(crate) mod shell;
 mod status;
+#[cfg(feature = "extended")]
+mod task_pages;
 mod tutorial;
 mod versions;
 mod why;
