@@ -141,7 +141,8 @@ async fn put(call: &Invocation, namespace: String, put: Put) -> Result<Outcome, 
     let (mut query, mut body) = (PromptQuery::default(), PromptBody::default());
     (query.namespace, query.name) = (namespace, put.name);
     (body.version, body.description, body.note) = (put.version, put.description, put.note);
-    body.template = read_file(&put.file)?;
+    // A byte order mark belongs to the file. Clients would pass it on to a model.
+    body.template = read_file(&put.file)?.trim_start_matches('\u{feff}').into();
     if let Some(file) = &put.variables {
         let variables = prompt::variables(&read_file(file)?);
         body.variables = Some(variables.map_err(|error| CommandError::Failed(format!("{file}: {error}")))?);
