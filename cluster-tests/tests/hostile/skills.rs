@@ -24,10 +24,14 @@ async fn many_zip_bombs_at_once_are_refused_within_the_memory_of_two() -> Result
     let aliases = format!("---\nk0: &k0 x\n{}---\n", String::from_iter(aliases));
     let bombs = [
         (skill("bomb", &vec![0; 128 << 20])?, "32 MiB"),
+        // This one is within the limits, so it is unpacked before its fault shows.
+        (
+            zipped(&[("a", &vec![0; 31 << 20]), ("SKILL.md", b"")])?,
+            "front matter",
+        ),
         (zipped(&empty_files)?, "500 files"),
         (zipped(&[("SKILL.md", aliases.as_bytes())])?, "front matter"),
     ];
-    // A buffer that doubles has up to twice the 32 MiB of an upload.
     attack(node, 160 * MIB, async || {
         try_join_all(bombs.iter().cycle().take(24).map(async |(bomb, limit)| {
             let reply = http

@@ -282,13 +282,16 @@ fn unpack<R: Read + Seek>(
     max: usize,
     budget: &mut usize,
 ) -> Result<Vec<u8>, Fault> {
-    let (path, mut bytes) = (path_of(&entry), Vec::new());
+    let most = (max.min(*budget) as u64).saturating_add(1);
+    // A buffer that grows by doubling would take up to three times the size.
+    let stated_size = usize::try_from(entry.size().min(most)).unwrap_or_default();
+    let (path, mut bytes) = (path_of(&entry), Vec::with_capacity(stated_size));
     let packed_size = usize::try_from(entry.compressed_size()).unwrap_or(usize::MAX);
     let file = entry.with_reader(files.reader_mut(), ZipReadOptions::new());
-    let most = (max.min(*budget) as u64).saturating_add(1);
     let read = file
         .map_err(io::Error::from)
         .and_then(|file| file.take(most).read_to_end(&mut bytes));
+    bytes.shrink_to_fit();
     *budget = budget
         .checked_sub(bytes.len().max(packed_size))
         .ok_or(Fault::AllTooLarge)?;

@@ -60,7 +60,8 @@ pub enum SkillFault {
 impl From<Fault> for SkillFault {
     fn from(fault: Fault) -> Self {
         match fault {
-            Fault::TooLarge(..) | Fault::AllTooLarge => SkillFault::TooLargeUnpacked,
+            Fault::TooLarge(path, _) => SkillFault::Path(path, "has more bytes than the zip file says"),
+            Fault::AllTooLarge => SkillFault::TooLargeUnpacked,
             fault => SkillFault::Zip(fault),
         }
     }
@@ -83,7 +84,7 @@ pub struct Skill {
 }
 
 impl Skill {
-    /// Unpacks an upload. Checks all paths before it unpacks anything.
+    /// Unpacks an upload. Checks all paths and stated sizes before it unpacks anything.
     ///
     /// # Errors
     /// The first broken rule.
@@ -105,11 +106,16 @@ impl Skill {
         let paths = Vec::from_iter(entries.iter().map(|(path, _)| path.as_str()));
         check_distinct(&paths)?;
         let n_of_root = root(&paths).ok_or(SkillFault::NoDescription)?.len();
+        let stated_sizes = entries.iter().map(|(_, entry)| entry.size());
+        if stated_sizes.fold(0, u64::saturating_add) > MAX_UNPACKED as u64 {
+            return Err(SkillFault::TooLargeUnpacked);
+        }
         let (mut files, mut budget) = (BTreeMap::new(), MAX_UNPACKED);
         for (mut path, entry) in entries {
             let inner = Some(path.split_off(n_of_root)).filter(|inner| !is_description(inner));
             let is_executable = entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
-            let bytes = unpack(directory, entry, MAX_UNPACKED, &mut budget)?;
+            let stated_size = usize::try_from(entry.size()).unwrap_or(MAX_UNPACKED);
+            let bytes = unpack(directory, entry, stated_size, &mut budget)?;
             files.insert(inner.unwrap_or(DESCRIPTION.into()), File { bytes, is_executable });
         }
         let bytes_of = |path| files.get(path).map_or(&[][..], |file| &file.bytes);
