@@ -15,6 +15,10 @@
 //! It would be simpler to compare the time of the last beat with the limit. But then A would remove the living
 //! instances of all services that it has taken over, just when the cluster has lost a member.
 //!
+//! Had the former owner already marked the row as unhealthy, A would remove it after 115 s: such a row gets only the
+//! time between the two limits. And when too many rows fall silent together, the network may be at fault. Then the
+//! caller sets `is_suspect`, and a healthy row that has had regular beats may get up to one more time-out.
+//!
 //! Rows are not scanned. Each has an entry in a timer wheel for its next check, and a beat only notes its time. A check
 //! that finds a later beat schedules the next one.
 

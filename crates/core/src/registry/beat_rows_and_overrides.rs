@@ -12,8 +12,12 @@
 //! `Unwritten::Outdated`, and the weight stays 2. After a deregistration, the tombstone refuses it in the same way. The
 //! test `a_forward_that_comes_late_or_twice_changes_nothing` plays this.
 //!
-//! It would be simpler to stamp each write when it arrives. But then the late write would be the newest: it would
-//! restore the former weight, or bring back an instance that has deregistered.
+//! It would be simpler to stamp each write when it arrives. But then the late write would be the newest: it would restore the
+//! former weight, or bring back an instance that has deregistered.
+//!
+//! The example assumes that B has given up its first attempt by 3 s. A member that still waits for its first attempt takes
+//! `Outdated` for the effect of a faster clock, and sends the write again with a newer time (`Way::is_own_and_prompt` in the
+//! crate `node`).
 
 use std::sync::Arc;
 
