@@ -14,6 +14,8 @@
 //! It would be simpler to store the stage, and to let the tick change it. But after a pause all threads go on together,
 //! and the requests that have piled up would get old lists before the tick has run. So the stage is computed from a few
 //! atomic values and the present time.
+//!
+//! A single node that is frozen for a minute serves again at once, because no other member can have gone on without it.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 

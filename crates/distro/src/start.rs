@@ -14,6 +14,10 @@
 //! It would be simpler to load once, and to serve when each other member has either sent its rows or is dead. But then
 //! A would lack all instances that were registered at C, although their processes still run.
 //!
+//! Had the address of C refused connections, A would wait for one probe interval only. Had all rows of C arrived before
+//! it died, A would not load again. So a death repeats the load only if rows of the dead member are missing here. If
+//! the link to the source breaks during the load, A asks a member that serves for the load again.
+//!
 //! | file | subject |
 //! |---|---|
 //! | `gate` | whether what is here is enough to serve |

@@ -15,6 +15,10 @@
 //!
 //! It would be simpler to send the log as it was written. But the removal stands in the log of B, which may reach C
 //! much later. Until then C would list an instance that has deregistered long ago.
+//!
+//! Had the instance belonged to a connection at A, C would get its registration and then its removal as they were
+//! written, because both stand in the log of A. So `renewed` replaces only writes of versioned rows and of records,
+//! which any member may change, and only if they were logged before the link came up.
 
 use std::borrow::Cow;
 

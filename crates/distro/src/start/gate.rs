@@ -5,12 +5,15 @@
 //! answer. If some members stay silent, it opens after a limit (`gate_limit`, by default 20 s) with what this member
 //! has.
 //!
-//! For example, node A restarts at 0 s. B serves, and sends its own rows, the versioned rows and the orphans. C has
-//! not answered, and is not yet known to be dead, so it may have clients. A waits. If nothing changes, it serves at
-//! 20 s, with the verdict `OpenByLimit`. If the address of C refused connections, no process would run there, and A
-//! would not wait for it. Nor would it once C is declared dead, because B then sends the rows of C as orphans. The
-//! tests `a_silent_member_holds_the_gate_until_the_limit` and
+//! For example, node A restarts at 0 s. B serves, and sends its own rows, the versioned rows and the orphans. C has not
+//! answered, and is not yet known to be dead, so it may have clients. A waits. If nothing changes, it serves at 20 s,
+//! with the verdict `OpenByLimit`. If the address of C refused connections, no process would run there, and A would not
+//! wait for it. The tests `a_silent_member_holds_the_gate_until_the_limit` and
 //! `a_restarted_member_waits_for_every_live_member_and_for_the_versioned_rows` play this.
+//!
+//! Once C is declared dead, A does not wait for it either, because B then sends the rows of C as orphans. But if B is
+//! starting too, nobody has those rows, and A waits for an unreachable C until the limit. The test
+//! `a_member_that_is_out_of_reach_of_all_holds_nobody_up_beside_one_that_serves` plays both cases.
 //!
 //! A plain time-out would be simpler, but would open the gate in four cases in which the lists of this member are
 //! probably wrong. In these the gate stays closed beyond the limit, unless the limit is 0:

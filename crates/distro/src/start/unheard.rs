@@ -6,12 +6,17 @@
 //! absence of an instance, and its [`ServingSource`] says so. With a disk snapshot, it serves the rows of the snapshot,
 //! and none of them expires. Without one, it serves only the clients that have come.
 //!
-//! For example, node A of three starts at 0 s without a disk snapshot, and all its probes of B and C are lost. At
-//! 20 s it begins to serve. A client asks for a service that has no instance here, and A refuses the query, so that
-//! the client keeps the list that it has. As soon as B or C is seen serving, A loads from it. If neither appears, A
-//! stops counting on them at 320 s (`UNHEARD_LIMIT`), and responds with the empty list. If their addresses refused
+//! For example, node A of three starts at 0 s without a disk snapshot, and all its probes of B and C are lost. At 20 s
+//! it begins to serve. A client asks for a service that has no instance here, and A refuses the query, so that the
+//! client keeps the list that it has. As soon as B or C is seen serving, A loads from it. If neither appears, A stops
+//! counting on them at 320 s (`UNHEARD_LIMIT`), and responds with the empty list. If their addresses refused
 //! connections, they would have no clients, and A would not hold back. The tests
 //! `without_a_snapshot_it_says_empty_only_after_five_minutes` and `members_that_do_not_run_hold_nothing_up` play this.
+//!
+//! Suppose that B appears at 100 s, and is still starting. That changes nothing: a member that appears late counts as
+//! heard only when it serves and A has loaded from it. Then A and B are a majority, and A trusts its lists. It still
+//! loads from C if C serves within the next 55 s (the longest grace of orphans, by default). After that, all living
+//! clients have registered again, and A no longer asks C for its orphans.
 //!
 //! It would be simpler to treat the start as finished once the gate is open. But then A would tell callers that
 //! services are empty whose providers are registered at B and C. It would also never get the orphans that they hold, or
