@@ -18,6 +18,11 @@
 //! So, unless another member replaces it, a voter is removed only when the leader's binding list (from a file or a
 //! setting) and most other voters have dropped it, or by the command of an operator. It is never removed because it is
 //! down. A leader never removes itself: it gives up the lead when it is dropped.
+//!
+//! Suppose that all lists change from A, B, C to A, B, D. While D does not answer, C keeps its vote: the lists remove a
+//! voter only when every listed member answers and belongs to the group. So A first adds D as a learner. If D is up to
+//! date at the next check, it takes the vote of C in one change. Otherwise C loses its vote first, and only A and B
+//! vote until D has caught up.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -16,6 +16,10 @@
 //! is worse: if A had already replicated the write, the repetition could undo a later write of another client, or
 //! report a conflict with itself.
 //!
+//! The 2.4 s include the wait for this node. If the leader confirms a write at 2.3 s, and B has not applied it by
+//! 2.4 s, the client gets `StoreError::NoLeader` although the write is stored. So that error does not mean that nothing
+//! has changed.
+//!
 //! At most two batches of writes of this node are under way at a time. Writes that come meanwhile share the next entry
 //! of the log, and so one fsync of each disk. A write that does not fit into an entry of 256 KiB travels in pieces, so
 //! that it does not hold up the heartbeats of the leader, and gets more time while it makes progress.
