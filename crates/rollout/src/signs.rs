@@ -1,11 +1,11 @@
 //! Tells a process that the new content has broken from one that is merely redeployed, by events, traces and surveys.
 //!
-//! Both stop listening, so the simple rule that each end of a listener is a failure would withdraw good contents during any
-//! deployment. For example, a process with its own address has the new content. It deregisters at 0 s, and its listener ends at
-//! 0.3 s. That is an orderly *departure*, which only stops the wait. If its successor fetches the content and becomes healthy, the
-//! step goes on. If the successor fetches and then starts again, or is not back 60 s after the fetch (or one wait, if that is
-//! longer), the content has broken its start: a *failure*. A second restart is a *loss*, which pauses the rollout. An end without
-//! a deregistration within 500 ms is a failure too. The test `an_address_may_restart_once_which_tries_what_is_read_at_the_start`
+//! Both stop listening, so the simple rule that each end of a listener is a failure would withdraw good contents during any deployment. For example,
+//! a process with its own address has the new content. It deregisters at 0 s, and its listener ends at 0.3 s. That is an orderly *departure*, which
+//! only stops the wait. If its successor fetches the content and becomes healthy, the step goes on. If the successor fetches and then starts again,
+//! or is not back 60 s after the fetch (or one wait, if that is longer), the content has broken its start: a *failure*. A second restart is a *loss*,
+//! which pauses the rollout. So do 60 s without a fetch of a successor. A connection cannot come back, so as a unit it is lost at its first orderly
+//! end. An end without a deregistration within 500 ms is a failure. The test `an_address_may_restart_once_which_tries_what_is_read_at_the_start`
 //! plays the restarts. `lib.rs` defines units, hosts and traces, and `troubles.rs` decides which troubles count.
 
 mod supposed_moves;

@@ -14,6 +14,10 @@
 //! It would be simpler to take any listeners until the number of the step is reached. But then all steps could consist
 //! of web servers, and the promotion would crash all five workers at once.
 //!
+//! The steps of the plan also take the first units of untried groups before any others. With three applications of five
+//! units each, the first step tries one application, and the step of 10 %, which means two listeners, tries a second.
+//! The step of 50 % would go beyond the first unit of the third application, so only here is a `Step::Each` inserted.
+//!
 //! The methods that start, advance or command a rollout return a new `Rollout`, which the caller writes to the store.
 //! So the same code can rehearse all steps for a preview. `watch.rs` decides when a step has passed, and `choice.rs`
 //! which units come next.
