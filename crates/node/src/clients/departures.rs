@@ -3,8 +3,9 @@
 //!
 //! A closed connection usually means that the process has ended, and callers should stop calling it at once. But it
 //! looks the same when a proxy drops the connections of living clients. The two are told apart by numbers: up to three
-//! connections that end together were closed by their clients, and more were probably dropped. Whether a connection
-//! ended alone is known 100 ms ([`BURST_GAP`]) after its end.
+//! connections of providers that end together were closed by their clients, and more were probably dropped. Connections
+//! end together if each ends within 100 ms ([`BURST_GAP`]) of the last, so that is how long it takes to know that one
+//! has ended alone.
 //!
 //! For example, a node has 600 connections, and from 0 s to 0.3 s a proxy drops those of 300 providers. All 300
 //! instances stay listed. During the next 4 s, 200 providers register again, and each new row takes the place of the
