@@ -2,9 +2,12 @@
 
 use rollcall_platform::files::saved_file::{self, with_unix_line_ends};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 /// Largest front matter, and largest `_meta.json` that is read, in bytes.
 const MAX_BYTES: usize = 64 << 10;
+/// Largest number of keys, values and brackets in front matter. Each counts again when an alias repeats it.
+const MAX_EVENTS: usize = 20_000;
 
 /// What a skill says about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,14 +53,14 @@ impl FrontMatter {
         if yaml.len() > MAX_BYTES {
             return Err(format!("want at most {} KiB of front matter", MAX_BYTES >> 10));
         }
-        let fields: Option<Fields> = serde_saphyr::from_str(&yaml).map_err(|error| {
+        let fields: Option<Fields> = parse(&yaml).map_err(|error| {
             let error = error.without_snippet().to_string();
             format!("its front matter cannot be read: {error}. A value with `: ` or ` #` needs quotes")
         })?;
         let fields = fields.unwrap_or_default();
         let given = |value: Option<String>| Some(value?.trim().to_owned()).filter(|it| !it.is_empty());
         // Other tools keep anything in these two places, so what is no version there is no mistake.
-        let nested = serde_saphyr::from_str::<WithMetadata>(&yaml).ok();
+        let nested = parse::<WithMetadata>(&yaml).ok();
         let meta = saved_file::decode(meta, MAX_BYTES as u64).unwrap_or_default();
         let others = [nested.map(|it| it.metadata), serde_json::from_str(&meta).ok()];
         let versions = [fields.version]
@@ -69,4 +72,15 @@ impl FrontMatter {
             versions: versions.filter_map(given).collect(),
         })
     }
+}
+
+/// With the default budget, twelve lines of aliases would take 140 MB.
+fn parse<T: DeserializeOwned>(yaml: &str) -> Result<T, serde_saphyr::Error> {
+    let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! {
+            max_events: MAX_EVENTS,
+            max_total_scalar_bytes: 16 * MAX_BYTES,
+        },
+    };
+    serde_saphyr::from_str_with_options(yaml, options)
 }
