@@ -77,6 +77,23 @@ async fn command(node: &Node, arguments: &[&str]) -> Result<(i32, String)> {
 }
 
 #[tokio::test]
+async fn all_is_not_well_from_the_moment_when_a_member_is_gone() -> Result<()> {
+    let cluster = Cluster::start(3).await;
+    let leader = settled(&cluster, &[0, 1, 2]).await;
+    let (asked, gone) = (cluster.node((leader + 1) % 3), cluster.node((leader + 2) % 3));
+    eventually("all is well", AGREED, || async {
+        let (_, text) = command(asked, &[]).await?;
+        ensure!(text.contains("all is well"), "{text}");
+        Ok(())
+    })
+    .await;
+    gone.kill();
+    let (_, text) = command(asked, &[]).await?;
+    ensure!(!text.contains("all is well"), "{text}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn another_member_leads_when_the_leader_is_killed_or_leaves() -> Result<()> {
     let cluster = Cluster::start(3).await;
     for is_killed in [true, false] {

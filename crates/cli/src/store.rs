@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use reqwest::{Method, Response};
-use rollcall_api_types::Paging;
 use rollcall_api_types::administration::ListNodes;
 use rollcall_api_types::naming::ProblemKind;
+use rollcall_api_types::{MissingReason, Paging};
 use rollcall_outbound::RequestError;
 use rollcall_platform::printable::Printable;
 use serde::Deserialize;
@@ -76,9 +76,8 @@ pub(crate) async fn run(call: &Invocation, arguments: Store) -> Result<Outcome, 
     let mut whole: Value = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
     let mut status = Status::deserialize(&whole).map_err(RequestError::NotANode)?;
     if status.role != "off" {
-        status
-            .problems
-            .extend(further_problems(call, &status.problems).await);
+        let further = further_problems(call, &status).await;
+        status.problems.extend(further);
         if let Some(problems) = whole.get_mut("problems") {
             *problems = status.problems.clone().into();
         }
@@ -93,10 +92,10 @@ pub(crate) async fn first_problem(call: &Invocation) -> Option<String> {
     status.problems.into_iter().next()
 }
 
-/// What endangers the store beyond the `known` problems. A follower cannot see that the leader fails to replicate, and "all is
+/// What endangers the store beyond the problems in `status`. A follower cannot see that the leader fails to replicate, and "all is
 /// well" is the condition for a restart.
-async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {
-    let paging = Paging::default();
+async fn further_problems(call: &Invocation, status: &Status) -> Vec<String> {
+    let (known, paging) = (&status.problems, Paging::default());
     let listing = call.connection.list::<ListNodes, _>(&paging, usize::MAX);
     let Ok(Ok(members)) = timeout(SURVEY_TIMEOUT, listing).await else {
         note("the other members could not be asked, so this is the view of one node");
@@ -122,6 +121,15 @@ async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {
                     _ => None,
                 }),
         );
+    }
+    // The store takes some seconds to notice that a member has stopped, but this survey has just asked it.
+    if known.is_empty() && further.is_empty() {
+        for missing in members.missing {
+            let is_member = status.members.iter().any(|it| it.address == missing.node);
+            if is_member && missing.reason == MissingReason::Silent {
+                further.push(format!("{} does not answer", missing.node));
+            }
+        }
     }
     further
 }
