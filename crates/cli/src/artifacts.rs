@@ -144,7 +144,7 @@ async fn put(call: &Invocation, namespace: String, put: Put) -> Result<Outcome, 
     // A byte order mark belongs to the file. Clients would pass it on to a model.
     body.template = read_file(&put.file)?.trim_start_matches('\u{feff}').into();
     if let Some(file) = &put.variables {
-        let variables = prompt::variables(&read_file(file)?);
+        let variables = prompt::variables_of_file(&read_file(file)?);
         body.variables = Some(variables.map_err(|error| CommandError::Failed(format!("{file}: {error}")))?);
     }
     let published = call.connection.call::<PublishPrompt>(&query, &body).await?;

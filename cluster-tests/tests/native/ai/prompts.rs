@@ -205,6 +205,15 @@ async fn the_command_line_publishes_labels_shows_and_removes() -> Result<()> {
         shell.home().join("v.json"),
         "\u{feff}[{\"name\": \"who\", \"defaultValue\": \"you\"}]\r\n",
     )?;
+    let misspelt =
+        r#"echo '[{"name": "who", "default": "you"}]' | rollcall prompts put greeting a.txt --variables -"#;
+    shell
+        .fails(
+            misspelt,
+            1,
+            r#"variables[0]: want only name, defaultValue and description, not "default""#,
+        )
+        .await?;
     let put = "rollcall prompts put greeting a.txt --variables v.json --description Greets --note first";
     shell
         .shows(put, &["published version 0.0.1 of prompt greeting"])

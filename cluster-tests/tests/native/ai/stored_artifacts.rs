@@ -104,6 +104,19 @@ async fn no_command_for_configurations_sees_or_changes_them() -> Result<()> {
         (download(node).await?, node.http().get_json(PROMPT).await?),
         before
     );
+    shell
+        .ok("rollcall namespaces add dev && echo a | rollcall prompts put a - -n dev")
+        .await?;
+    shell
+        .fails(
+            "rollcall namespaces remove dev",
+            1,
+            "remove its prompts and skills first",
+        )
+        .await?;
+    shell
+        .fails("rollcall prompts show a stabel -n dev", 1, "no label `stabel`")
+        .await?;
     // These names stay ordinary groups, as in 0.7.0.
     shell
         .ok("rollcall config put pdf file -g rollcall-skill && rollcall config undo pdf -g rollcall-skill")

@@ -33,6 +33,9 @@ pub enum Refused {
     /// There is no such version.
     #[error("has no version `{0}`")]
     NoVersion(String),
+    /// A reader has named something that is neither.
+    #[error("has no version and no label `{0}`")]
+    NoVersionOrLabel(String),
     /// There is no such label.
     #[error("has no label `{0}`")]
     NoLabel(String),

@@ -58,3 +58,17 @@ pub fn variables(text: &str) -> Result<Vec<PromptVariable>, SpecError> {
     shape::VARIABLES.conform("variables", &mut variables)?;
     serde_json::from_value(variables).map_err(|error| SpecError::invalid("variables", error))
 }
+
+/// As [`variables`], for a file that a person has written. There an unknown key is a mistake, not a field of a newer client.
+pub fn variables_of_file(text: &str) -> Result<Vec<PromptVariable>, SpecError> {
+    let all = variables(text)?;
+    let written = parse("variables", text.as_bytes())?;
+    for (index, variable) in written.as_array().into_iter().flatten().enumerate() {
+        let mut keys = variable.as_object().into_iter().flat_map(|it| it.keys());
+        if let Some(key) = keys.find(|key| !matches!(key.as_str(), "name" | "defaultValue" | "description")) {
+            let rule = format!("want only name, defaultValue and description, not {key:?}");
+            return Err(SpecError::invalid(&format!("variables[{index}]"), rule));
+        }
+    }
+    Ok(all)
+}

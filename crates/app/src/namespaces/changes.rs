@@ -1,6 +1,7 @@
 //! Changes of namespaces with the rules of the native API. Unlike Nacos, it refuses an unknown namespace, and the removal of
 //! one that is in use.
 
+use rollcall_ai::artifact::{ArtifactKind, manifest_group};
 use rollcall_api_types::administration::{Namespace, NamespaceTexts};
 use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
 use rollcall_core::limits;
@@ -68,11 +69,23 @@ pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), Nam
             RemovalError::InFallback(..) | RemovalError::HasSecrets(..) => ApiError::conflict(error).into(),
             RemovalError::Node(error) => error.into(),
         }),
+        (_, 1..) if has_prompts_or_skills(all, id) => Err(ApiError::conflict(format_args!(
+            "the namespace {id} is in use: remove its prompts and skills first; see `rollcall prompts` and `rollcall skills`"
+        ))
+        .into()),
         (services, configurations) => Err(ApiError::conflict(format_args!(
             "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
         ))
         .into()),
     }
+}
+
+/// They count as configurations, but no list of configurations shows them.
+fn has_prompts_or_skills(all: &Namespaces<'_>, id: &str) -> bool {
+    let groups = [ArtifactKind::Prompt, ArtifactKind::Skill].map(manifest_group);
+    groups
+        .iter()
+        .any(|group| !all.configurations.in_group(Some(id), group).is_empty())
 }
 
 /// One namespace, as `sender` sees it.

@@ -57,7 +57,7 @@ pub async fn artifact(
         app.configurations().catch_up().await?;
         return Err(ArtifactError::of(
             id,
-            Refused::NoVersion(named.unwrap_or_default().into()),
+            Refused::NoVersionOrLabel(named.unwrap_or_default().into()),
         ));
     };
     let mut artifact = Artifact::default();
