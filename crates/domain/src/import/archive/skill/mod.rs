@@ -123,6 +123,10 @@ impl Skill {
             .map_err(|error| SkillFault::Description(error.to_string()))?;
         let front_matter =
             FrontMatter::read(&description, bytes_of("_meta.json")).map_err(SkillFault::Description)?;
+        // Agents read UTF-8, and find no front matter behind a byte order mark.
+        if let Some(file) = files.get_mut(DESCRIPTION) {
+            file.bytes = description.as_bytes().into();
+        }
         Ok(Skill { front_matter, files })
     }
 

@@ -157,7 +157,8 @@ fn front_matter_is_read_as_editors_save_it() {
             (&**name, &**description, &*versions.join(" ")),
             ("pdf", "读取 PDF", "1.10 2 3")
         );
-        assert_eq!(skill.files["SKILL.md"].bytes, saved);
+        let stored = str::from_utf8(&skill.files["SKILL.md"].bytes).unwrap();
+        assert_eq!(stored.replace("\r\n", "\n").trim_start(), text);
     }
     let other_metadata = FrontMatter::read("---\nname: a\ndescription: b\nmetadata: [1]\n---", b"[]");
     assert_eq!(other_metadata.map(|it| it.versions), Ok(Vec::new()));
