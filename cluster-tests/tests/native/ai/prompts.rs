@@ -256,7 +256,7 @@ async fn the_command_line_publishes_labels_shows_and_removes() -> Result<()> {
         ("remove greeting 0.0.1", 1, "has the label `stable`"),
         ("remove greeting ''", 1, "must not be empty"),
         ("remove greeting", 64, "<version>"),
-        ("show greeting 7", 1, "has no version `7`"),
+        ("show greeting 7", 1, "has no version and no label `7`"),
         (
             "put greeting a.txt --variables a.txt",
             1,
