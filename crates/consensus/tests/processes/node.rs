@@ -22,6 +22,8 @@ pub(crate) const READ: u8 = 2;
 pub(crate) const LEADER: u8 = 3;
 /// The newest version that readers see.
 pub(crate) const NEWEST: u8 = 4;
+/// One byte for each member of the group: 1 if it votes, else 0.
+pub(crate) const VOTES: u8 = 5;
 
 /// Sends a question to the node in `dir`.
 pub(crate) async fn ask(dir: &Path, kind: u8, body: &[u8]) -> std::io::Result<Vec<u8>> {
@@ -91,6 +93,7 @@ async fn serve(store: Store, newest: Option<u64>, mut stream: UnixStream) -> std
         MEMBER => store.receive(body, &|_| true).await.to_vec(),
         WRITE => write(&store, body).await,
         NEWEST => newest.map_or(Vec::new(), |version| version.to_le_bytes().into()),
+        VOTES => Vec::from_iter(store.status().members.iter().map(|it| u8::from(it.votes))),
         LEADER => store
             .status()
             .leader

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::NODE;
 use crate::clients::Clients;
-use crate::node::{LEADER, READ, ask};
+use crate::node::{LEADER, READ, VOTES, ask};
 
 /// Longest time for anything that should happen.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -60,6 +60,13 @@ impl Nodes {
 
     /// Replaces the disk of a node by an empty one. Returns when the node has all data again.
     async fn wipe(&mut self, node: usize, clients: &Clients) {
+        // While the id of the disk that was wiped before still votes, this would be the second lost disk of three.
+        let has_three_voters = async || {
+            ask(&self.dir(node), VOTES, b"")
+                .await
+                .is_ok_and(|votes| votes == [1; 3])
+        };
+        until("the last wiped disk is replaced", has_three_voters).await;
         self.kill(node);
         std::fs::remove_dir_all(self.dir(node)).unwrap();
         *clients.read[node].lock().await = 0;
