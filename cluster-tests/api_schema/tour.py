@@ -192,6 +192,7 @@ def rollouts(call, base):
     call("GetRollout", **name)
     call("ControlRollout", {"id": started["id"], "action": "abort"}, **name)
     call("GetRolloutContent", **name)
+    call("GetRolloutAttributes", **name)
 
 
 def agents(call):
