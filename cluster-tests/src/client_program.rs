@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use tempfile::TempDir;
@@ -111,5 +111,24 @@ impl Drop for Program {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+/// Waits until a command has this result.
+///
+/// # Errors
+/// The program fails, or still gives another result after [`ANSWER_WITHIN`].
+pub async fn answers(program: &mut Program, command: &str, wanted: &str) -> Result<()> {
+    let began = Instant::now();
+    loop {
+        let answer = program.ask(command).await?;
+        if answer.strip_prefix("done ") == Some(wanted) {
+            return Ok(());
+        }
+        ensure!(
+            began.elapsed() < ANSWER_WITHIN,
+            "{command}: {answer}, want {wanted}"
+        );
+        tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }

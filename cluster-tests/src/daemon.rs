@@ -81,3 +81,13 @@ impl Drop for Daemon {
         reaper::forget_pid(self.child.id());
     }
 }
+
+/// The module of the unpacked nginx that passes TCP on.
+///
+/// # Errors
+/// As [`unpacked`].
+pub async fn nginx_stream_module() -> Result<PathBuf> {
+    Ok(unpacked()
+        .await?
+        .join("../root/usr/lib/nginx/modules/ngx_stream_module.so"))
+}

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::daemon::{Daemon, unpacked};
+use cluster_tests::daemon::{Daemon, nginx_stream_module};
 use cluster_tests::ports::{Block, Place};
 use cluster_tests::{Cluster, Instance, Node, Service};
 
@@ -45,9 +45,7 @@ impl Way {
                 ),
             ),
             Way::Nginx => {
-                let module = unpacked()
-                    .await?
-                    .join("../root/usr/lib/nginx/modules/ngx_stream_module.so");
+                let module = nginx_stream_module().await?;
                 let paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
                     .map(|name| format!("{name}_temp_path {name};"));
                 let settings = format!(

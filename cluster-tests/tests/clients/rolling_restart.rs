@@ -1,9 +1,8 @@
 //! Older Java clients through a rolling restart. 1.1.4, 1.2.1 and 2.0.3 are the oldest that are known to work over HTTP, with
 //! logins, and over gRPC.
 
-use std::time::{Duration, Instant};
-
-use anyhow::{Result, ensure};
+use anyhow::Result;
+use cluster_tests::client_program::answers;
 use cluster_tests::cluster::SOON;
 use cluster_tests::users::ADMIN_PASSWORD;
 use cluster_tests::{Cluster, eventually};
@@ -90,20 +89,4 @@ async fn run(version: &'static str) -> Result<()> {
         .await?;
     }
     Ok(())
-}
-
-/// Waits until a command has this result.
-async fn answers(program: &mut Program, command: &str, wanted: &str) -> Result<()> {
-    let began = Instant::now();
-    loop {
-        let answer = program.ask(command).await?;
-        if answer.strip_prefix("done ") == Some(wanted) {
-            return Ok(());
-        }
-        ensure!(
-            began.elapsed() < ANSWER_WITHIN,
-            "{command}: {answer}, want {wanted}"
-        );
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
 }

@@ -2,12 +2,12 @@
 //! commands, which `clients/README.md` lists.
 
 use std::io::{Cursor, Write};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use cluster_tests::client_program::{ANSWER_WITHIN, Program, command_of};
+use cluster_tests::client_program::{ANSWER_WITHIN, Program, answers, command_of};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Node, eventually};
 use reqwest::Method;
@@ -248,22 +248,6 @@ async fn start(cluster: &Cluster, node: &Node) {
 async fn regain_quorum(cluster: &Cluster) {
     cluster.node(1).start();
     start(cluster, cluster.node(2)).await;
-}
-
-/// Waits until a command has this result.
-async fn answers(program: &mut Program, command: &str, wanted: &str) -> Result<()> {
-    let began = Instant::now();
-    loop {
-        let answer = program.ask(command).await?;
-        if answer.strip_prefix("done ") == Some(wanted) {
-            return Ok(());
-        }
-        ensure!(
-            began.elapsed() < ANSWER_WITHIN,
-            "{command}: {answer}, want {wanted}"
-        );
-        tokio::time::sleep(POLL_INTERVAL / 2).await;
-    }
 }
 
 async fn write(cluster: &Cluster, method: Method, path: &str, query: &[(&str, &str)]) -> Result<()> {

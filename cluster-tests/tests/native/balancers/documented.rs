@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use anyhow::{Context, Result, ensure};
 use cluster_tests::authority::Authority;
 use cluster_tests::cluster::SOON;
-use cluster_tests::daemon::{Daemon, unpacked};
+use cluster_tests::daemon::{Daemon, nginx_stream_module};
 use cluster_tests::users::{ADMIN_PASSWORD, TOKEN_FILE};
 use cluster_tests::{Cluster, eventually};
 use serde_json::Value;
@@ -132,9 +132,7 @@ impl Site {
             .settings("nginx")?
             .replace("proxy_pass", &format!("proxy_bind {PROXY}; proxy_pass"))
             .replace("http {", &format!("http {{ access_log off; {}", paths.concat()));
-        let module = unpacked()
-            .await?
-            .join("../root/usr/lib/nginx/modules/ngx_stream_module.so");
+        let module = nginx_stream_module().await?;
         let settings = format!(
             "load_module {}; daemon off; master_process off; pid pid; events {{}}\n{sections}",
             module.display()

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
-use cluster_tests::daemon::{Daemon, unpacked};
+use cluster_tests::daemon::{Daemon, nginx_stream_module};
 use cluster_tests::{Cluster, ClusterBuilder, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -203,7 +203,7 @@ async fn through_nginx(protocol: &str, builder: ClusterBuilder) -> Result<(Daemo
          stream {{ upstream nodes {{ {} }} server {{ listen {grpc}; proxy_pass nodes; proxy_bind 127.0.0.1; }} }}
          http {{ access_log off; {} upstream nodes {{ {} }} server {{ listen {http}; location / {{
            proxy_pass http://nodes; proxy_bind 127.0.0.1; proxy_set_header X-Forwarded-For $remote_addr; }} }} }}",
-        unpacked().await?.join("../root/usr/lib/nginx/modules/ngx_stream_module.so").display(),
+        nginx_stream_module().await?.display(),
         upstream(9848),
         paths.concat(),
         upstream(8848),
