@@ -33,10 +33,19 @@ async fn a_namespace_in_use_is_listed_can_be_created_and_cannot_be_removed() -> 
     );
     api.post(&path, json!({"name": "生产", "description": "first"}))
         .await?;
-    api.refused(Method::POST, &path, None, 409, "conflict").await?;
+    let error = api.refused(Method::POST, &path, None, 409, "conflict").await?;
+    assert_eq!(error["message"], format!("the namespace {id} exists"));
+    assert_eq!(
+        error["detail"],
+        json!({"code": "exists", "kind": "namespace", "name": id})
+    );
     let changed = api.put(&path, json!({"description": "second"})).await?;
     assert_eq!([&changed["name"], &changed["description"]], ["生产", "second"]);
-    api.refused(Method::DELETE, &path, None, 409, "conflict").await?;
+    let error = api.refused(Method::DELETE, &path, None, 409, "conflict").await?;
+    assert_eq!(
+        error["detail"],
+        json!({"code": "namespaceInUse", "services": 1, "configurations": 0})
+    );
 
     let made = api.post("namespace", json!({"name": "empty"})).await?;
     let path = format!("namespace?namespace={}", made["id"].as_str().context("no id")?);
@@ -46,6 +55,10 @@ async fn a_namespace_in_use_is_listed_can_be_created_and_cannot_be_removed() -> 
         .refused(Method::POST, "namespace?namespace=a%20b", None, 400, "invalid")
         .await?;
     assert_eq!(error["field"], "namespace");
+    assert_eq!(
+        error["detail"],
+        json!({"code": "characters", "allowed": "A-Z a-z 0-9 - _"})
+    );
     assert_eq!(api.get("namespaces").await?["items"][0]["id"], "public");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What release 0.6.0 exported of this crate under other names, so that programs written against it still compile.
+//! What earlier releases exported of this crate under other names, so that programs written against it still compile.
 //! No product code calls any of it.
 #![allow(missing_docs, reason = "the present items have the documentation")]
 
@@ -238,5 +238,23 @@ pub(crate) mod imports {
                 other => former(other).into(),
             })
         }
+    }
+}
+
+pub(crate) mod status {
+    use rollcall_api_types::ApiError;
+    use rollcall_api_types::naming::{Overview, OverviewQuery};
+
+    use crate::application::Application;
+    use crate::request::Sender;
+
+    pub async fn overview(
+        app: &Application,
+        sender: &Sender,
+        query: &OverviewQuery,
+    ) -> Result<Overview, ApiError> {
+        crate::status::coded_overview(app, sender, query)
+            .await
+            .map(Overview::from)
     }
 }

@@ -1,10 +1,11 @@
 //! Drains a member of its gRPC clients, and ends that. `sites/drains.rs` drains a namespace.
 
 use rollcall_api_types::administration::MovedClients;
-use rollcall_api_types::{ApiError, MissingReason};
+use rollcall_api_types::{ApiError, ErrorDetail, MissingReason};
 
 use crate::application::Application;
 use crate::cluster::nodes;
+use crate::request::error_details::Because;
 use crate::request::member_questions;
 use crate::request::sender::Sender;
 use crate::status::health;
@@ -42,7 +43,8 @@ pub async fn drain(
     {
         return Err(ApiError::conflict(format_args!(
             "no other member would take the clients of {address}"
-        )));
+        ))
+        .because(ErrorDetail::NoOtherMember));
     }
     exec.with_node(|node, turn| node.moves.set_drained(&address, true, turn));
     Ok(MovedClients {

@@ -117,7 +117,7 @@ async fn further_problems(call: &Invocation, status: &Status) -> Vec<String> {
                     | ProblemKind::ClockAhead
                     | ProblemKind::ClockBehind
                     | ProblemKind::CertificateExpired
-                    | ProblemKind::TlsFilesBroken => Some(sentence(problem)),
+                    | ProblemKind::TlsFilesBroken => Some(sentence(&problem.clone().into())),
                     _ => None,
                 }),
         );

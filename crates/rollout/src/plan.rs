@@ -3,7 +3,7 @@
 use std::fmt;
 
 use rollcall_api_types::rollouts::{RolloutPlan, RolloutSignal};
-use rollcall_api_types::{ApiError, Span};
+use rollcall_api_types::{ApiError, Detailed, ErrorDetail, Span};
 use serde::{Deserialize, Serialize};
 use url::Url;
 
@@ -38,25 +38,27 @@ impl StepSize {
         .min(n_listeners)
     }
 
-    fn read(text: &str) -> Result<Self, String> {
+    fn read(text: &str) -> Result<Self, Detailed<ApiError>> {
+        let wrong_form = |rule| ApiError::invalid("steps", rule).with(ErrorDetail::form("3, 10%"));
+        let outside = |rule| ApiError::invalid("steps", rule).with(ErrorDetail::out_of_range(1, "100%"));
         if text.len() > MAX_STEP_TEXT {
-            return Err(format!(
+            return Err(wrong_form(format!(
                 "a step such as 3 or 10% has at most {MAX_STEP_TEXT} bytes"
-            ));
+            )));
         }
         let size = match text.trim().strip_suffix('%') {
             Some(share) => share.trim_end().parse().map(StepSize::Percent),
             None => text.trim().parse().map(StepSize::Count),
         };
         match size {
-            Ok(size @ StepSize::Percent(101..)) => Err(format!("{size} is above 100%")),
+            Ok(size @ StepSize::Percent(101..)) => Err(outside(format!("{size} is above 100%"))),
             Ok(size @ (StepSize::Count(0) | StepSize::Percent(0))) => {
-                Err(format!("a step of {size} reaches nobody"))
+                Err(outside(format!("a step of {size} reaches nobody")))
             }
             Ok(size) => Ok(size),
-            Err(_) => Err(format!(
+            Err(_) => Err(wrong_form(format!(
                 "{text:?} is neither a count such as 3 nor a whole share such as 10%"
-            )),
+            ))),
         }
     }
 }
@@ -99,6 +101,14 @@ impl Plan {
     /// # Errors
     /// As [`Plan::new`].
     pub fn with_defaults(wanted: &RolloutPlan, defaults: &RolloutPlan) -> Result<Self, ApiError> {
+        Plan::checked(wanted, defaults).map_err(|error| error.item)
+    }
+
+    /// As [`Plan::with_defaults`].
+    ///
+    /// # Errors
+    /// As [`Plan::new`], with the detail.
+    pub fn checked(wanted: &RolloutPlan, defaults: &RolloutPlan) -> Result<Self, Detailed<ApiError>> {
         let text = |own: &Option<String>, default: &Option<String>| {
             own.as_ref()
                 .or(default.as_ref())
@@ -112,7 +122,7 @@ impl Plan {
         };
         let health_path = text(&wanted.health_path, &defaults.health_path);
         let plan = Plan {
-            steps: steps(sizes).map_err(|rule| ApiError::invalid("steps", rule))?,
+            steps: steps(sizes)?,
             wait: wanted.wait.or(defaults.wait).unwrap_or(DEFAULT_WAIT),
             health_port: wanted
                 .health_port
@@ -122,12 +132,17 @@ impl Plan {
             timed: wanted.timed.or(defaults.timed).unwrap_or(false),
             services: checked_names(&defaults.services, &wanted.services)?,
         };
-        let (field, rule) = if !WAITS.contains(&plan.wait) {
-            ("wait", "want a time from 1s to 1d")
+        let (field, rule, detail) = if !WAITS.contains(&plan.wait) {
+            (
+                "wait",
+                "want a time from 1s to 1d",
+                ErrorDetail::out_of_range(WAITS.start(), WAITS.end()),
+            )
         } else if !plan.health_path.as_deref().is_none_or(is_path) {
             (
                 "healthPath",
                 "want a path such as /actuator/health, of at most 1,024 ASCII characters without spaces",
+                ErrorDetail::form("/actuator/health"),
             )
         } else if plan
             .health_port
@@ -136,16 +151,22 @@ impl Plan {
             (
                 "healthPort",
                 "want a port from 1 to 65535, together with a health path",
+                if plan.health_path.is_some() {
+                    ErrorDetail::out_of_range(1, u16::MAX)
+                } else {
+                    ErrorDetail::PortWithoutPath
+                },
             )
         } else if !plan.check_url.as_deref().is_none_or(is_url) {
             (
                 "checkUrl",
                 "want an http or https URL of at most 1,024 bytes, without user and password",
+                ErrorDetail::form("https://example.org/check"),
             )
         } else {
             return Ok(plan);
         };
-        Err(ApiError::invalid(field, rule))
+        Err(ApiError::invalid(field, rule).with(detail))
     }
 
     /// The plan in the API.
@@ -181,9 +202,10 @@ impl Plan {
     }
 }
 
-fn steps(texts: &[String]) -> Result<Vec<StepSize>, String> {
+fn steps(texts: &[String]) -> Result<Vec<StepSize>, Detailed<ApiError>> {
     if texts.len() > MAX_STEPS {
-        return Err(format!("want at most {MAX_STEPS}"));
+        let error = ApiError::invalid("steps", format_args!("want at most {MAX_STEPS}"));
+        return Err(error.with(ErrorDetail::TooMany { max: MAX_STEPS }));
     }
     let sizes: Vec<_> = texts
         .iter()
@@ -194,9 +216,11 @@ fn steps(texts: &[String]) -> Result<Vec<StepSize>, String> {
         .zip(sizes.iter().skip(1))
         .find(|(one, next)| one >= next)
     {
-        Some((one, next)) => Err(format!(
-            "they must rise, with counts before shares, but {next} follows {one}"
-        )),
+        Some((one, next)) => {
+            let rule = format!("they must rise, with counts before shares, but {next} follows {one}");
+            let (step, after) = (next.to_string(), one.to_string());
+            Err(ApiError::invalid("steps", rule).with(ErrorDetail::StepOrder { step, after }))
+        }
         None if sizes.is_empty() => Ok(DEFAULT_STEPS.to_vec()),
         None => Ok(sizes),
     }

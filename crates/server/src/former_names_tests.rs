@@ -57,6 +57,7 @@ fn former_names_lead_to_the_renamed_items() {
 fn the_modules_of_app_keep_the_paths_of_0_6_0() {
     use rollcall_app as app;
 
+    let _ = app::status::overview;
     assert_same::<app::audited_change::ChangeFailure, app::audit::ChangeFailure>();
     assert_same::<app::cluster::health::Survey, app::status::Survey>();
     assert_same::<app::leadership::Reads, app::store::Reads>();

@@ -3,7 +3,7 @@
 use rollcall_api_types::webhooks::{
     NewWebhook, WebhookEventType, WebhookFilter, WebhookFormat, WebhookLanguage,
 };
-use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE};
+use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, Detailed, ErrorDetail};
 use rollcall_core::Millis;
 use serde::{Deserialize, Serialize};
 use url::Url;
@@ -25,6 +25,39 @@ const MAX_PATTERNS: usize = 32;
 pub struct DefinitionError {
     field: &'static str,
     rule: &'static str,
+    kind: RuleKind,
+}
+
+/// What a rule is about. Unlike an [`ErrorDetail`], it is `Copy`, as [`DefinitionError`] must stay.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum RuleKind {
+    /// A form, with an example.
+    Form(&'static str),
+    /// The characters that are allowed.
+    Characters(&'static str),
+    /// The least and the largest number of bytes.
+    Bytes(usize, usize),
+    /// The largest number of items.
+    Count(usize),
+    OneLine,
+    Required,
+    /// Fields that do not go together, which the forms of the console do not offer.
+    Combination,
+}
+
+impl From<DefinitionError> for Detailed<ApiError> {
+    fn from(error: DefinitionError) -> Self {
+        let detail = match error.kind {
+            RuleKind::Form(example) => Some(ErrorDetail::form(example)),
+            RuleKind::Characters(allowed) => Some(ErrorDetail::characters(allowed)),
+            RuleKind::Bytes(min, max) => Some(ErrorDetail::ByteLength { min, max }),
+            RuleKind::Count(max) => Some(ErrorDetail::TooMany { max }),
+            RuleKind::OneLine => Some(ErrorDetail::OneLine),
+            RuleKind::Required => Some(ErrorDetail::Required),
+            RuleKind::Combination => None,
+        };
+        Detailed::new(error.into(), detail)
+    }
 }
 
 impl From<DefinitionError> for ApiError {
@@ -33,8 +66,13 @@ impl From<DefinitionError> for ApiError {
     }
 }
 
-fn ensure(holds: bool, field: &'static str, rule: &'static str) -> Result<(), DefinitionError> {
-    holds.then_some(()).ok_or(DefinitionError { field, rule })
+fn ensure(
+    holds: bool,
+    field: &'static str,
+    rule: &'static str,
+    kind: RuleKind,
+) -> Result<(), DefinitionError> {
+    holds.then_some(()).ok_or(DefinitionError { field, rule, kind })
 }
 
 /// Checks the name of a webhook.
@@ -43,8 +81,19 @@ fn ensure(holds: bool, field: &'static str, rule: &'static str) -> Result<(), De
 /// The rule.
 pub fn check_name(name: &str) -> Result<(), DefinitionError> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    let holds = (1..=MAX_NAME).contains(&name.len()) && name.bytes().all(is_plain);
-    ensure(holds, "name", "want 1 to 64 letters, digits, -, _ and .")
+    let rule = "want 1 to 64 letters, digits, -, _ and .";
+    ensure(
+        (1..=MAX_NAME).contains(&name.len()),
+        "name",
+        rule,
+        RuleKind::Bytes(1, MAX_NAME),
+    )?;
+    ensure(
+        name.bytes().all(is_plain),
+        "name",
+        rule,
+        RuleKind::Characters("A-Z a-z 0-9 - _ ."),
+    )
 }
 
 /// A webhook without its progress. The store and backups have its JSON, so add only optional fields. Has no `Debug`, so that no
@@ -104,6 +153,7 @@ impl Definition {
             secret.is_some(),
             "secret",
             "a chat makes its own secrets, so give the new one",
+            RuleKind::Required,
         )?;
         let former = std::mem::replace(&mut self.secret, secret);
         self.former_secret = former.filter(|_| !self.is_chat()).map(|former| (former, until.0));
@@ -118,12 +168,33 @@ impl Definition {
         self.url = self.parsed_url()?.into();
         self.secret = self.secret.map(|secret| secret.trim().to_owned());
         self.check_secret()?;
-        let is_line = self.prefix.len() <= MAX_PREFIX && !self.prefix.contains(char::is_control);
-        ensure(is_line, "prefix", "want one line of at most 200 bytes")?;
+        let (prefix, rule) = (&self.prefix, "want one line of at most 200 bytes");
+        ensure(
+            prefix.len() <= MAX_PREFIX,
+            "prefix",
+            rule,
+            RuleKind::Bytes(0, MAX_PREFIX),
+        )?;
+        ensure(
+            !prefix.contains(char::is_control),
+            "prefix",
+            rule,
+            RuleKind::OneLine,
+        )?;
         let has_place = self.is_chat() || self.prefix.is_empty();
-        ensure(has_place, "prefix", "only messages to chats have one")?;
+        ensure(
+            has_place,
+            "prefix",
+            "only messages to chats have one",
+            RuleKind::Combination,
+        )?;
         let is_read = self.is_chat() || self.language.is_default();
-        ensure(is_read, "language", "only messages to chats have one")?;
+        ensure(
+            is_read,
+            "language",
+            "only messages to chats have one",
+            RuleKind::Combination,
+        )?;
         let (is_chat, filter) = (self.is_chat(), &mut self.filter);
         if filter.types.is_empty() {
             let is_noise = |kind: &_| is_chat && *kind == WebhookEventType::ServiceChanged;
@@ -142,15 +213,26 @@ impl Definition {
             ("filter.groups", &mut filter.groups),
             ("filter.names", &mut filter.names),
         ] {
-            ensure(patterns.len() <= MAX_PATTERNS, field, "want at most 32 patterns")?;
+            ensure(
+                patterns.len() <= MAX_PATTERNS,
+                field,
+                "want at most 32 patterns",
+                RuleKind::Count(MAX_PATTERNS),
+            )?;
             for pattern in patterns {
                 *pattern = pattern.trim().to_owned();
                 let fits = (1..=MAX_PATTERN).contains(&pattern.len());
-                ensure(fits, field, "want patterns of 1 to 512 bytes")?;
+                ensure(
+                    fits,
+                    field,
+                    "want patterns of 1 to 512 bytes",
+                    RuleKind::Bytes(1, MAX_PATTERN),
+                )?;
                 ensure(
                     !pattern.contains("@@"),
                     field,
                     "give the group and the name apart, without @@",
+                    RuleKind::Form("orders, order-*"),
                 )?;
             }
         }
@@ -159,21 +241,24 @@ impl Definition {
 
     fn check_secret(&self) -> Result<(), DefinitionError> {
         let secret = self.secret.as_deref();
-        let (holds, rule) = match self.format {
+        let (holds, rule, kind) = match self.format {
             WebhookFormat::Standard => (
                 secret.and_then(standard_key).is_some(),
                 "want whsec_ and 24 to 64 bytes in Base64",
+                RuleKind::Form("whsec_ + Base64 (24–64 B)"),
             ),
             WebhookFormat::DingTalk | WebhookFormat::Feishu => (
                 secret.is_none_or(|secret| (1..=MAX_SECRET).contains(&secret.len())),
                 "want 1 to 256 bytes",
+                RuleKind::Bytes(1, MAX_SECRET),
             ),
             WebhookFormat::Slack | WebhookFormat::WeCom => (
                 secret.is_none(),
                 "this chat has no signatures: its URL is the secret",
+                RuleKind::Combination,
             ),
         };
-        ensure(holds, "secret", rule)
+        ensure(holds, "secret", rule, kind)
     }
 
     /// The URL of the receiver.
@@ -187,6 +272,7 @@ impl Definition {
             .ok_or(DefinitionError {
                 field: "url",
                 rule: "want a URL with http:// or https://, of at most 2048 bytes",
+                kind: RuleKind::Form("https://example.org/hook"),
             })
     }
 

@@ -75,5 +75,17 @@ async fn a_well_known_cluster_secret_works_and_is_named() -> Result<()> {
         );
         ensure!(!text.contains("your_identity_value"), "{text}");
     }
+    let status = rollcall_with(node, TOKEN_FILE, &["status", "--json"])
+        .await?
+        .ok()?;
+    let status: serde_json::Value = serde_json::from_str(&status)?;
+    let is_named =
+        |note: &serde_json::Value| note["code"] == "clusterSecretWellKnown" && note["kind"] == "peerPortOpen";
+    ensure!(
+        status["notes"]
+            .as_array()
+            .is_some_and(|notes| notes.iter().any(is_named)),
+        "{status}"
+    );
     Ok(())
 }

@@ -114,7 +114,7 @@ async fn direct(
     Ok(())
 }
 
-/// The kinds of problems in `status` that concern the failure. Crashed listeners and dead providers cause others in each run.
+/// The codes of the problems in `status` that concern the failure. Crashed listeners and dead providers cause others in each run.
 async fn named_problems(stage: &Stage) -> Result<Value> {
     let node = stage.west.cluster.node(stage.bystander());
     let printed = rollcall_with(node, TOKEN_FILE, &["status", "--json", "--exit-code"]).await?;
@@ -124,11 +124,11 @@ async fn named_problems(stage: &Stage) -> Result<Value> {
     let named = problems
         .iter()
         .filter(|problem| problem.to_string().contains(&address) || problem["kind"] == "awaitsImport");
-    let kinds: Vec<_> = named.map(|problem| problem["kind"].clone()).collect();
+    let codes: Vec<_> = named.filter_map(|problem| problem["code"].as_str()).collect();
     ensure!(
-        printed.code == 1 && !kinds.is_empty(),
+        printed.code == 1 && !codes.is_empty(),
         "no problem names {address}: {}",
         status["problems"]
     );
-    Ok(kinds.into())
+    Ok(codes.into())
 }

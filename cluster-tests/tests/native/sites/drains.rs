@@ -74,6 +74,17 @@ async fn a_drain_is_shown_and_audited_but_is_no_problem_and_in_no_backup() -> Re
             .shows(&format!("rollcall {command}"), &["prod is drained until 2"])
             .await?;
     }
+    // East reads west, so two notes have this kind. Only their codes tell them apart.
+    for status in [
+        west.shell.json("rollcall status").await?,
+        west.api().get("overview").await?,
+    ] {
+        let notes = status["notes"].as_array().into_iter().flatten();
+        let codes = notes
+            .filter(|note| note["kind"] == "readBySites")
+            .map(|note| &note["code"]);
+        assert_eq!(Vec::from_iter(codes), ["namespaceDrained", "readBySites"]);
+    }
     west.shell
         .shows(
             "rollcall why orders -n prod",

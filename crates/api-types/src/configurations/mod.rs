@@ -33,10 +33,12 @@ pub use self::listeners::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
 };
 pub use self::merge::{MergeBody, MergeChoice, MergeConflict, MergeResult};
-pub use self::plain_pages::{CompareConfigurations, ListConfigurations};
+pub use self::plain_pages::{
+    CloneConfigurations, CompareConfigurations, ImportConfigurations, ListConfigurations,
+};
 pub use self::transfer::{
-    CloneBody, ClonedName, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy, TransferReport,
-    TransferredItem, UnpackedConfiguration, UnpackedFile,
+    CloneBody, ClonedName, DetailedTransferReport, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy,
+    TransferReport, TransferredItem, UnpackedConfiguration, UnpackedFile,
 };
 pub use self::writes::{
     AUTHOR, CheckBody, CheckResult, GrayBody, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody,
@@ -99,13 +101,13 @@ crate::endpoints! {
     /// Exports configurations of a namespace as a zip file, in the form of Nacos.
     ExportConfigurations: GET "configurations/export" (ExportQuery, Nothing) -> Zip;
     /// Imports a zip file into a namespace.
-    ImportConfigurations: POST "configurations/import" (ImportQuery, Zip) -> Json<TransferReport>;
+    ImportWithDetails as ImportConfigurations: POST "configurations/import" (ImportQuery, Zip) -> Json<DetailedTransferReport>;
     /// Returns the configurations in a zip file, so that they can be proposed. Changes nothing.
     ///
     /// At most 100, whose contents together have at most `message_limit` bytes.
     UnpackConfigurations: POST "configurations/unpack" (InNamespace, Zip) -> Json<UnpackedFile>;
     /// Copies configurations into a namespace.
-    CloneConfigurations: POST "configurations/clone" (ImportQuery, Json<CloneBody>) -> Json<TransferReport>;
+    CloneWithDetails as CloneConfigurations: POST "configurations/clone" (ImportQuery, Json<CloneBody>) -> Json<DetailedTransferReport>;
     /// Lists what `rollcall config apply` remembers of the configurations of a namespace, in descending order of group and name.
     ListBaselines: GET "configurations/baselines" (BaselinesQuery, Nothing) -> Json<Page<NamedBaseline>>;
     /// Reads the baseline of one configuration. It has no fingerprints unless `rollcall config apply` manages that.

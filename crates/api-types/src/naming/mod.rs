@@ -7,6 +7,7 @@ mod graph;
 mod instances;
 mod overrides;
 mod overview;
+mod problem_codes;
 mod problems;
 #[cfg(test)]
 mod problems_tests;
@@ -22,6 +23,9 @@ pub use graph::*;
 pub use instances::*;
 pub use overrides::*;
 pub use overview::*;
+pub use plain::GetOverview;
+pub(crate) use problem_codes::with_codes;
+pub use problem_codes::{CodedProblem, ProblemCode};
 pub use problems::*;
 pub use search::*;
 pub use selector::*;
@@ -33,7 +37,7 @@ crate::endpoints! {
     /// Shows counts, problems and the last 24 hours.
     ///
     /// Asks all members.
-    GetOverview: GET "overview" (OverviewQuery, Nothing) -> Json<Overview>;
+    OverviewWithCodes as GetOverview: GET "overview" (OverviewQuery, Nothing) -> Json<CodedOverview>;
     /// Ends the problem of a service that has lost its last instance without a deregistration, or that has only subscribers.
     ///
     /// 404 when no member knows such a problem.
@@ -104,4 +108,15 @@ crate::endpoints! {
     ///
     /// Asks all members.
     GetGraph: GET "graph" (GraphQuery, Nothing) -> Json<Graph>;
+}
+
+/// An endpoint for callers that need only a part of the response.
+#[allow(dead_code, unreachable_pub, reason = "only the list above has the endpoints")]
+mod plain {
+    use super::{Json, Nothing, Overview, OverviewQuery};
+
+    crate::endpoints! {
+        /// Shows counts, problems and the last 24 hours. `OverviewWithCodes` has the whole response.
+        GetOverview: GET "overview" (OverviewQuery, Nothing) -> Json<Overview>;
+    }
 }

@@ -1,4 +1,4 @@
-//! What needs attention. Each kind has a row in `docs/operate/recovery.md`.
+//! What needs attention. Each kind and each further code has a row in `docs/operate/recovery.md`.
 
 #[cfg(test)]
 use schemars::JsonSchema;
@@ -10,7 +10,7 @@ use crate::{Name, Time};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 pub struct Problem {
-    /// What is wrong.
+    /// What is wrong, by the names that 0.7.0 knows.
     pub kind: ProblemKind,
     /// The service, or for `listenersBehind`, `rolloutPaused`, `secretsDenied` and `secretsRefused` the configuration.
     pub subject: Option<Name>,
@@ -30,7 +30,7 @@ pub struct Problem {
     /// Particulars in English, as the kind describes them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// When the certificate, the token or the drain ends, for `certificateExpires`, `tokenExpires` and `readBySites`.
+    /// When the certificate, the token or the drain ends, for `certificateExpires`, `tokenExpires` and `namespaceDrained`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }
@@ -168,7 +168,7 @@ pub enum ProblemKind {
     ProductionLinked,
     /// A note: another site has polled this cluster within ten minutes. `message` has the namespaces, the account and the addresses.
     ///
-    /// With `until`, the note says instead that the namespace in `message` is drained.
+    /// It is also the kind of the code `namespaceDrained`.
     ReadBySites,
     /// A note: the member has refused a connection because of its PROXY header. `message` has the address and the reason.
     ProxyHeaderRefused,
@@ -184,7 +184,9 @@ pub enum ProblemKind {
     MemberListsDiffer,
     /// A note: the member serves everybody, while others ask for a login.
     LoginsDiffer,
-    /// A note: the member accepts members without a cluster secret, or with a well-known one in the setting that `message` names.
+    /// A note: the member accepts members without a cluster secret.
+    ///
+    /// It is also the kind of the code `clusterSecretWellKnown`.
     PeerPortOpen,
     /// A note: the switch `pushEnabled` is off.
     PushesOff,

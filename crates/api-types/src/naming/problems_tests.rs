@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use super::ProblemKind;
+use super::{ProblemCode, ProblemKind};
 
 const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
 const ALERTS: &str = include_str!("../../../../deploy/monitoring/alerts.yml");
@@ -51,25 +51,24 @@ fn rows(heading: &str) -> impl Iterator<Item = &'static str> {
 }
 
 #[test]
-fn each_kind_has_a_row_in_the_page_on_recovery() {
-    let schema = json!(schemars::schema_for!(ProblemKind));
-    for (heading, is_note) in [("### Problems", false), ("### Notes", true)] {
-        let kinds = schema["oneOf"]
-            .as_array()
+fn each_kind_and_each_code_has_a_row_in_the_page_on_recovery() {
+    let names = |schema: schemars::Schema, list: &str| -> Vec<String> {
+        let all = schema.as_value()[list].as_array().unwrap().iter();
+        all.filter_map(|it| Some(it["const"].as_str()?.to_owned()))
+            .collect()
+    };
+    let is_note = |kind: &String| {
+        serde_json::from_value::<ProblemKind>(json!(kind))
             .unwrap()
-            .iter()
-            .map(|kind| &kind["const"]);
-        let kinds: BTreeSet<_> = kinds
-            .filter(|kind| {
-                serde_json::from_value::<ProblemKind>((*kind).clone())
-                    .unwrap()
-                    .is_note()
-                    == is_note
-            })
-            .map(|kind| kind.as_str().unwrap())
-            .collect();
-        let documented = rows(heading).map(|row| row.split('`').nth(1).unwrap());
-        assert_eq!(kinds, documented.collect());
+            .is_note()
+    };
+    let kinds = names(schemars::schema_for!(ProblemKind), "oneOf");
+    let (mut notes, problems): (BTreeSet<_>, BTreeSet<_>) = kinds.into_iter().partition(is_note);
+    // So far, only notes have codes of their own.
+    notes.extend(names(schemars::schema_for!(ProblemCode), "anyOf"));
+    for (heading, names) in [("### Problems", problems), ("### Notes", notes)] {
+        let documented = rows(heading).map(|row| row.split('`').nth(1).unwrap().to_owned());
+        assert_eq!(names, documented.collect());
     }
 }
 

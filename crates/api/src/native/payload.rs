@@ -9,7 +9,10 @@ use futures_util::stream::{self, BoxStream, Stream, StreamExt};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Response, StatusCode};
 use rollcall_api_types::endpoint::{Data, Payload};
-use rollcall_api_types::{ApiError, ErrorCode, EventStream, Json, JsonLines, Nothing, Zip};
+use rollcall_api_types::{
+    ApiError, ErrorCode, ErrorDetail, EventStream, Json, JsonLines, Nothing, ValueError, Zip,
+};
+use rollcall_app::request::error_details::Because;
 
 use crate::native::failure::Failure;
 
@@ -95,11 +98,21 @@ fn wrong_body(path: &str, error: &serde_json::Error) -> ApiError {
     let absent = rule
         .strip_prefix("missing field `")
         .and_then(|rest| rest.strip_suffix('`'));
+    let lacking =
+        |field: &str| ApiError::invalid(field, "the body must have it").because(ErrorDetail::Required);
     match (path, absent) {
-        (".", Some(name)) => ApiError::invalid(name, "the body must have it"),
-        (_, Some(name)) => ApiError::invalid(&format!("{path}.{name}"), "the body must have it"),
+        (".", Some(name)) => lacking(name),
+        (_, Some(name)) => lacking(&format!("{path}.{name}")),
         (".", None) => ApiError::new(ErrorCode::Invalid, format_args!("the body is wrong: {rule}")),
-        (_, None) => ApiError::invalid(path, rule),
+        (_, None) => ApiError::invalid(path, rule).because(value_detail(rule)),
+    }
+}
+
+/// The detail for the error of serde about one field. Serde keeps only the text of the error of a value.
+fn value_detail(rule: &str) -> Option<ErrorDetail> {
+    match rule == ValueError::Span.to_string() {
+        true => Some(ErrorDetail::form("90s, 10m, 2h, 7d")),
+        false => (!rule.starts_with("unknown field")).then_some(ErrorDetail::Malformed),
     }
 }
 

@@ -9,7 +9,8 @@ use futures_util::future::BoxFuture;
 use http::Response;
 use rollcall_api_types::endpoint::{Data, Declaration};
 use rollcall_api_types::query::{self, Parameter};
-use rollcall_api_types::{ApiError, Endpoint, Json, Name};
+use rollcall_api_types::{ApiError, Endpoint, ErrorDetail, Json, Name};
+use rollcall_app::request::error_details::Because;
 use rollcall_node::{Subject, Surface, Verb};
 
 use crate::http::request::params::Params;
@@ -144,7 +145,17 @@ impl Row {
 
     /// Reads the query.
     pub(crate) fn decode(&self, params: &Params) -> Result<Box<dyn Decoded>, ApiError> {
-        (self.decode)(&self.parameters, params)
+        (self.decode)(&self.parameters, params).map_err(|error| {
+            let known = self
+                .parameters
+                .iter()
+                .find(|known| Some(&known.name) == error.field.as_ref());
+            let detail = known.map(|known| match params.get(&known.name) {
+                Some(_) => ErrorDetail::Malformed,
+                None => ErrorDetail::Required,
+            });
+            error.because(detail)
+        })
     }
 }
 

@@ -11,6 +11,7 @@ use crate::application::Application;
 use crate::audit::EntryPosition;
 use crate::request::member_questions::{self, Answers, Question};
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 
 /// Longest text of a filter, in bytes. No text in an entry is longer.
 const LONGEST: usize = 1 << 10;
@@ -45,10 +46,7 @@ pub async fn page(
 ) -> Result<Page<AuditEntry>, ApiError> {
     for (field, text) in [("text", &query.text), ("who", &query.who)] {
         if text.as_ref().is_some_and(|text| text.len() > LONGEST) {
-            return Err(ApiError::invalid(
-                field,
-                format_args!("want at most {LONGEST} bytes"),
-            ));
+            return Err(value_rules::too_many_bytes(field, LONGEST));
         }
     }
     let (before, limit) = (query.paging.after()?, query.paging.limit);

@@ -1,13 +1,14 @@
 //! The process of a node: its start, its settings and its log.
 
 use rollcall_api_types::administration::{LogLevel, LogLevelChange, NodeSetting};
-use rollcall_api_types::{ApiError, ColdSort, ErrorCode};
+use rollcall_api_types::{ApiError, ColdSort, ErrorCode, ErrorDetail};
 use rollcall_node::rights::Scope;
 use rollcall_platform::log::levels::LevelError;
 use rollcall_settings::keys::{KEYS, Key, is_secret};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
+use crate::request::error_details::Because;
 use crate::request::member_questions::Question;
 
 /// Asks for all settings.
@@ -52,6 +53,7 @@ fn without_login(text: &str) -> String {
 
 fn wrong_module() -> ApiError {
     ApiError::invalid("module", "want a module of Rollcall, such as rollcall_peer")
+        .because(ErrorDetail::form("rollcall_peer, rollcall_app"))
 }
 
 /// Checks a change for [`LogLevels`].

@@ -1,7 +1,7 @@
 //! Converts between configurations in the store and the types of the native API.
 
 use rollcall_api_types::configurations::{ConfigurationAttributes, ConfigurationType, GrayRelease, Revision};
-use rollcall_api_types::{ApiError, Cursor, Name, Paging, Time, U64};
+use rollcall_api_types::{ApiError, Cursor, ItemKind, Name, Paging, Time, U64};
 use rollcall_consensus::parts::configurations::{Attributes, Audience, Author, Entry, Release, Which};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, limits};
@@ -11,7 +11,9 @@ use rollcall_domain::configs::table::Releases;
 use rollcall_domain::configs::writer::Writer;
 use smol_str::{SmolStr, ToSmolStr};
 
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 
 const TYPES: [(&str, ConfigurationType); 7] = [
     ("text", ConfigurationType::Text),
@@ -65,7 +67,7 @@ pub(super) fn key_in(paging: &Paging) -> Result<Option<ConfigurationKey>, ApiErr
 pub(super) fn gray_of(tag: Option<&str>) -> Result<Which, ApiError> {
     match tag {
         None => Ok(Which::Beta),
-        Some(tag) if tag.trim().is_empty() => Err(ApiError::invalid("tag", "it must not be blank")),
+        Some(tag) if tag.trim().is_empty() => Err(value_rules::blank("tag")),
         Some(tag) => Ok(Which::Tag(tag.into())),
     }
 }
@@ -78,7 +80,9 @@ pub(crate) fn author_of(sender: &Sender) -> Writer {
 pub(super) fn not_found(key: &ConfigurationKey, which: &Which) -> ApiError {
     let name = name_of(key);
     ApiError::not_found(match which {
-        Which::Formal => format!("there is no configuration {name}"),
+        Which::Formal => {
+            format!("there is no configuration {name}").because(ItemKind::Configuration.missing(&name))
+        }
         Which::Beta => format!("{name} has no gray release by IP addresses"),
         Which::Tag(tag) => format!("{name} has no gray release for the tag {tag:?}"),
     })

@@ -8,7 +8,7 @@ use rollcall_api_types::configurations::{
     CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, DifferenceLabel,
     LabelledComparison,
 };
-use rollcall_api_types::{ApiError, DEFAULT_GROUP, Page, U64};
+use rollcall_api_types::{ApiError, DEFAULT_GROUP, ItemKind, Page, U64};
 use rollcall_consensus::parts::configurations::{Release, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
@@ -23,6 +23,7 @@ use super::api_values::{cursor_after, key_in, name_of, namespace_id, not_found};
 use super::changed_keys::{cause, obstacle};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
+use crate::request::error_details::Because;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;
 
@@ -146,7 +147,11 @@ fn check_namespace(app: &Application, sender: &Sender, id: &str) -> Result<(), R
         || app.namespaces().exists(id)
     {
         true => Ok(()),
-        false => Err(ApiError::not_found(format!("there is no namespace with the id {id}")).into()),
+        false => Err(
+            ApiError::not_found(format!("there is no namespace with the id {id}"))
+                .because(ItemKind::Namespace.missing(id))
+                .into(),
+        ),
     }
 }
 

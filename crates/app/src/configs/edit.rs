@@ -4,7 +4,7 @@ use rollcall_api_types::configurations::{
     CheckBody, CheckResult, GrayBody, GrayReleaseQuery, PromoteBody, PublishBody, Published, RemoveQuery,
     RestoreBody, SyntaxMistake, WithdrawQuery,
 };
-use rollcall_api_types::{ApiError, Name, U64};
+use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, U64};
 use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcome, Release, Which};
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{self, Draft, is_encrypted, store_key};
@@ -20,7 +20,9 @@ use super::api_values::{author_of, gray_of, key_of, kind_of, leading, name_of, n
 use super::request_error::RequestError;
 use super::{Configurations, delivery_warnings};
 use crate::application::Application;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 
 /// Longest note, in characters.
 const NOTE: usize = 1_000;
@@ -173,7 +175,9 @@ impl Editor<'_> {
         let bases = [base(gray_of(query.tag.as_deref())?, body.base_version)];
         if query.tag.is_some() != body.ips.is_empty() {
             let rule = "a gray release has either at least one IP address, or a `tag`";
-            return Err(ApiError::invalid("ips", rule).into());
+            return Err(ApiError::invalid("ips", rule)
+                .because(ErrorDetail::GrayAudience)
+                .into());
         }
         let releases = self.releases(&key, &bases).await?;
         check_bases(&key, &releases, &bases)?;
@@ -395,15 +399,24 @@ fn check_bases(key: &ConfigurationKey, releases: &Releases, bases: &[Base]) -> R
 
 fn conflict(key: &ConfigurationKey, present: Option<&Release>, field: &str) -> ApiError {
     let version = present.map_or(0, |present| present.version);
-    let state = match present {
-        None => "was removed, or never existed",
-        Some(present) if present.audience.is_some() => "has another gray release",
-        Some(_) => "has been published meanwhile",
+    let name = name_of(key).to_string();
+    let (state, detail) = match present {
+        None => (
+            "was removed, or never existed",
+            ItemKind::Configuration.missing(&name),
+        ),
+        Some(present) if present.audience.is_some() => {
+            ("has another gray release", ErrorDetail::HasGrayRelease)
+        }
+        Some(_) => (
+            "has been published meanwhile",
+            ErrorDetail::PublishedMeanwhile { name: name.clone() },
+        ),
     };
-    let message = format!("{} {state}: {field} must be {version}", name_of(key));
+    let message = format!("{name} {state}: {field} must be {version}");
     ApiError {
         current_version: Some(U64(version)),
-        ..ApiError::conflict(message).at(field)
+        ..ApiError::conflict(message).because(detail).at(field)
     }
 }
 
@@ -422,10 +435,7 @@ fn note(said: Option<String>) -> Result<Option<SmolStr>, ApiError> {
 /// What somebody says about a change in this field, unless it is blank.
 pub(crate) fn remark(field: &str, said: Option<String>) -> Result<Option<SmolStr>, ApiError> {
     match said.filter(|note| !note.trim().is_empty()) {
-        Some(note) if note.chars().nth(NOTE).is_some() => Err(ApiError::invalid(
-            field,
-            format_args!("want at most {NOTE} characters"),
-        )),
+        Some(note) if note.chars().nth(NOTE).is_some() => Err(value_rules::too_long(field, NOTE)),
         note => Ok(note.map(SmolStr::from)),
     }
 }
@@ -436,10 +446,10 @@ fn joined(field: &str, items: &[String]) -> Result<SmolStr, ApiError> {
         .iter()
         .any(|item| item.trim().is_empty() || item.contains(','))
     {
-        true => Err(ApiError::invalid(
-            field,
-            "an item must not be blank, nor have a comma",
-        )),
+        true => Err(
+            ApiError::invalid(field, "an item must not be blank, nor have a comma")
+                .because(ErrorDetail::ListItem),
+        ),
         false => Ok(items.join(",").into()),
     }
 }

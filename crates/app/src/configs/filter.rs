@@ -3,7 +3,7 @@
 use rollcall_api_types::configurations::{
     ConfigurationSummary, ConfigurationType, ConfigurationsQuery, MatchingLine,
 };
-use rollcall_api_types::{ApiError, U64};
+use rollcall_api_types::{ApiError, ErrorDetail, U64};
 use rollcall_consensus::parts::configurations::{self as part, Release};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::model::glob;
@@ -17,6 +17,7 @@ use super::api_values::{
     attributes, formal_revision, gray_release, kind_of, leading, list, name_of, namespace_id, type_of,
 };
 use super::request_error::RequestError;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
 use crate::request::text_filter::TextFilter;
 
@@ -153,10 +154,10 @@ impl Filter {
 
 fn phrase(field: &str, text: &str) -> Result<Phrase, ApiError> {
     match text.len() > PHRASE || text.contains(['\r', '\n']) {
-        true => Err(ApiError::invalid(
-            field,
-            format_args!("want one line of at most {PHRASE} bytes"),
-        )),
+        true => Err(
+            ApiError::invalid(field, format_args!("want one line of at most {PHRASE} bytes"))
+                .because(ErrorDetail::ByteLength { min: 0, max: PHRASE }),
+        ),
         false => Ok(Phrase::new(text)),
     }
 }

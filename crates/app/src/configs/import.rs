@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 use md5::{Digest, Md5};
+use rollcall_api_types::ErrorDetail;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{Attributes, Condition, Release, Which};
 use rollcall_core::model::configuration_key::namespace_of;
@@ -20,8 +21,11 @@ use smol_str::SmolStr;
 use crate::audit::audited_change::note_forbidden_item;
 use crate::audit::{Changed, Target};
 use crate::configs::Configurations;
+use crate::configs::refusal_details::refusal_detail;
 use crate::namespaces::Namespaces;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
+use crate::request::value_rules::limit_detail;
 
 #[doc(hidden)]
 pub use crate::former_names::imports::ImportError;
@@ -215,7 +219,11 @@ impl Import<'_> {
         };
         if self.sender.check(&key).is_err() {
             note_forbidden_item();
-            return refused("the caller has no right to write it".to_owned());
+            return refused(
+                "the caller has no right to write it"
+                    .to_owned()
+                    .because(ErrorDetail::NotWritable),
+            );
         }
         let (table, policy) = (self.configurations.table(), self.options.policy);
         if let Some(present) = table.releases(&key).formal() {
@@ -240,7 +248,7 @@ impl Import<'_> {
             .limits()
             .check(Limit::Configurations, table.len() + n_new + 1)
         {
-            return refused(above.to_string());
+            return refused(above.to_string().because(limit_detail(above)));
         }
         let condition = match policy {
             Policy::Overwrite => Condition::None,
@@ -300,7 +308,7 @@ impl Import<'_> {
             Err(Refusal::Store(error)) if !matches!(error, StoreError::TooLarge { .. }) => {
                 return Err(Refusal::Store(error).into());
             }
-            Err(refusal) => Outcome::Refused(broken_rule(&refusal)),
+            Err(refusal) => Outcome::Refused(broken_rule(&refusal).because(refusal_detail(&refusal))),
         };
         Ok(ItemResult {
             outcome,

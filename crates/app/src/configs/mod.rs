@@ -21,7 +21,7 @@
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
 //! | `changed_keys.rs`, `key_history.rs`, `unpack.rs` | native API: the keys that an edit changes; the versions of one key; the contents in a zip file |
 //! | `poll_succession.rs` | which long polls at several members belong to one client |
-//! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
+//! | `api_values.rs`, [`request_error`], `refusal_details.rs` | native API: its types from those of the store; its errors, and their codes |
 
 pub(crate) mod api_values;
 pub(crate) mod baselines;
@@ -50,6 +50,7 @@ mod merge;
 pub mod metadata;
 mod poll_succession;
 mod promote;
+mod refusal_details;
 pub mod request_error;
 pub(crate) mod rollout_releases;
 mod rule_checks;
@@ -100,6 +101,7 @@ use self::upstream::Upstream;
 use crate::store::vault::Vault;
 
 pub use self::history_eviction::evict_history;
+pub use self::refusal_details::refusal_detail;
 pub use rollcall_domain::configs::refusal::Refusal;
 
 /// Number of long texts whose syntax is checked at a time. A check needs many times the memory of its text.

@@ -7,7 +7,7 @@ use rollcall_api_types::configurations::{
     CloneBody, ConfigurationsQuery, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy,
     TransferReport, TransferredItem,
 };
-use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail};
 use rollcall_consensus::parts::configurations::Which;
 use rollcall_core::Limit;
 use rollcall_domain::configs::draft;
@@ -23,6 +23,7 @@ use super::import::{Import, ImportFailure};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
 use crate::audit::Changed;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
 
 /// The releases that an export has.
@@ -129,7 +130,9 @@ impl<'a> Transfer<'a> {
             .limits()
             .check(Limit::Batch, body.items.len())?;
         if body.items.is_empty() {
-            return Err(ApiError::invalid("items", "want at least one configuration").into());
+            return Err(ApiError::invalid("items", "want at least one configuration")
+                .because(ErrorDetail::Required)
+                .into());
         }
         let _alone = import.configurations.may_transfer().await;
         import.configurations.store.catch_up().await?;
@@ -142,8 +145,9 @@ impl<'a> Transfer<'a> {
                 .await?;
             let copy = copy.ok_or_else(|| not_found(&key, &Which::Formal))?;
             if !names.insert((copy.group.clone(), copy.data_id.clone())) {
-                let rule = format!("two copies are named {}/{}", copy.group, copy.data_id);
-                return Err(ApiError::invalid("items", rule).into());
+                let name = format!("{}/{}", copy.group, copy.data_id);
+                let error = ApiError::invalid("items", format_args!("two copies are named {name}"));
+                return Err(error.because(ErrorDetail::SameCopyName { name }).into());
             }
             items.push(copy);
         }

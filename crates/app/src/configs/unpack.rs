@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use rollcall_api_types::configurations::{UnpackedConfiguration, UnpackedFile};
-use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
 use rollcall_core::Limit;
 use rollcall_domain::import::archive::Fault;
 
@@ -12,6 +12,7 @@ use super::request_error::RequestError;
 use super::transfer::unrecognized;
 use super::{Configurations, import_zip};
 use crate::application::Application;
+use crate::request::error_details::Because;
 
 /// Largest number of configurations. Each becomes a proposal that somebody must read.
 const ITEMS: usize = 100;
@@ -36,7 +37,11 @@ impl Configurations {
             Ok((items, unknown)) if items.len() <= ITEMS => (items, unknown),
             Ok(_) | Err(Fault::AllTooLarge) => {
                 let rule = format!("want at most {ITEMS} configurations, with {limit} bytes together");
-                return Err(ApiError::new(ErrorCode::Invalid, rule).into());
+                let detail = ErrorDetail::TooMuchToPropose {
+                    max: ITEMS,
+                    bytes: limit,
+                };
+                return Err(ApiError::new(ErrorCode::Invalid, rule).because(detail).into());
             }
             Err(fault) => return Err(ImportFailure::Archive(fault).into()),
         };

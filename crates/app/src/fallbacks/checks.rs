@@ -11,6 +11,7 @@ use rollcall_core::RemoteNamespace;
 use crate::application::Application;
 use crate::namespaces::production_mark;
 use crate::request::names;
+use crate::request::value_rules;
 
 /// Largest number of sources of a rule.
 const MAX_SOURCES: usize = 16;
@@ -31,16 +32,10 @@ pub(crate) fn check_form(key: &Key, rule: &Rule) -> Result<(), ApiError> {
         names::name_in("service", name)?;
     }
     if !(1..=MAX_MIN_INSTANCES).contains(&rule.min_instances) {
-        return Err(ApiError::invalid(
-            "minInstances",
-            format_args!("want a number from 1 to {MAX_MIN_INSTANCES}"),
-        ));
+        return Err(value_rules::out_of_range("minInstances", 1, MAX_MIN_INSTANCES));
     }
     if rule.sources.len() > MAX_SOURCES {
-        return Err(ApiError::invalid(
-            "sources",
-            format_args!("want at most {MAX_SOURCES}"),
-        ));
+        return Err(value_rules::too_many("sources", MAX_SOURCES));
     }
     let mut places = BTreeSet::new();
     for (namespace, group) in &rule.sources {

@@ -3,13 +3,15 @@
 
 use rollcall_ai::artifact::{ArtifactKind, manifest_group};
 use rollcall_api_types::administration::{Namespace, NamespaceTexts};
-use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
+use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode, ErrorDetail, ItemKind};
 use rollcall_core::limits;
 use rollcall_node::NodeError;
 
 use crate::namespaces::{NamespaceError, Namespaces, RemovalError};
+use crate::request::error_details::Because;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 
 /// Creates a namespace, with a new id if `id` is blank. Returns the id.
 ///
@@ -20,13 +22,18 @@ pub fn create(all: &Namespaces<'_>, id: Option<&str>, texts: &NamespaceTexts) ->
     limits::check_namespace(id.unwrap_or_default()).map_err(NodeError::Param)?;
     check(texts)?;
     let name = texts.name.as_deref().or(id);
-    let name = name.ok_or_else(|| ApiError::invalid("name", "a namespace without an id needs it"))?;
+    let name = name.ok_or_else(|| {
+        ApiError::invalid("name", "a namespace without an id needs it").because(ErrorDetail::Required)
+    })?;
     match all.create(id, name, texts.description.as_deref().unwrap_or_default()) {
         Ok(id) => {
             mark(all, &id, texts.production)?;
             Ok(id.into())
         }
-        Err(error @ NamespaceError::Exists(_)) => Err(ApiError::conflict(error).at("namespace").into()),
+        Err(ref error @ NamespaceError::Exists(ref id)) => Err(ApiError::conflict(error)
+            .because(ItemKind::Namespace.exists(id))
+            .at("namespace")
+            .into()),
         Err(NamespaceError::Random(error)) => Err(ApiError::new(ErrorCode::Internal, error).into()),
         Err(NamespaceError::Node(error)) => Err(error.into()),
     }
@@ -64,20 +71,38 @@ fn mark(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), 
 /// The namespace is unknown, in use, or the default one.
 pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), NamingError> {
     let present = find_changeable(all, sender, id)?;
-    match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
-        (0, 0) => all.remove(id).map_err(|error| match error {
-            RemovalError::InFallback(..) | RemovalError::HasSecrets(..) => ApiError::conflict(error).into(),
-            RemovalError::Node(error) => error.into(),
-        }),
-        (_, 1..) if has_prompts_or_skills(all, id) => Err(ApiError::conflict(format_args!(
-            "the namespace {id} is in use: remove its prompts and skills first; see `rollcall prompts` and `rollcall skills`"
-        ))
-        .into()),
-        (services, configurations) => Err(ApiError::conflict(format_args!(
-            "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
-        ))
-        .into()),
-    }
+    let (services, configurations) = (
+        present.services.unwrap_or_default(),
+        present.configurations.unwrap_or_default(),
+    );
+    let (remedy, detail) = match (services, configurations) {
+        (0, 0) => return all.remove(id).map_err(not_removed),
+        (_, 1..) if has_prompts_or_skills(all, id) => (
+            "remove its prompts and skills first; see `rollcall prompts` and `rollcall skills`".to_owned(),
+            ErrorDetail::NamespaceHasArtifacts,
+        ),
+        _ => (
+            format!("remove its services ({services}) and its configurations ({configurations}) first"),
+            ErrorDetail::NamespaceInUse {
+                services,
+                configurations,
+            },
+        ),
+    };
+    Err(
+        ApiError::conflict(format_args!("the namespace {id} is in use: {remedy}"))
+            .because(detail)
+            .into(),
+    )
+}
+
+fn not_removed(error: RemovalError) -> NamingError {
+    let detail = match error {
+        RemovalError::InFallback(_, ref rule) => ErrorDetail::NamespaceInFallback { rule: rule.clone() },
+        RemovalError::HasSecrets(_, versions) => ErrorDetail::NamespaceHasSecrets { versions },
+        RemovalError::Node(error) => return error.into(),
+    };
+    ApiError::conflict(error).because(detail).into()
 }
 
 /// They count as configurations, but no list of configurations shows them.
@@ -94,22 +119,25 @@ fn has_prompts_or_skills(all: &Namespaces<'_>, id: &str) -> bool {
 /// There is none with this id.
 pub fn find(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
     let found = all.shown(sender).into_iter().find(|namespace| namespace.id == id);
-    found.ok_or_else(|| ApiError::not_found(format_args!("there is no namespace with the id {id:?}")))
+    found.ok_or_else(|| {
+        ApiError::not_found(format_args!("there is no namespace with the id {id:?}"))
+            .because(ItemKind::Namespace.missing(id))
+    })
 }
 
 fn find_changeable(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
     match id {
-        DEFAULT_NAMESPACE => Err(ApiError::invalid(
-            "namespace",
-            "the default namespace cannot be changed",
-        )),
+        DEFAULT_NAMESPACE => Err(
+            ApiError::invalid("namespace", "the default namespace cannot be changed")
+                .because(ErrorDetail::DefaultNamespace),
+        ),
         id => find(all, sender, id),
     }
 }
 
 fn check(texts: &NamespaceTexts) -> Result<(), NamingError> {
     if texts.name.as_ref().is_some_and(|name| name.trim().is_empty()) {
-        return Err(ApiError::invalid("name", "it must not be blank").into());
+        return Err(value_rules::blank("name").into());
     }
     let checked = limits::check_namespace_name(texts.name.as_deref().unwrap_or_default())
         .and_then(|()| limits::check_namespace_desc(texts.description.as_deref().unwrap_or_default()));

@@ -1,11 +1,12 @@
 //! Why a record of an operator is not changed.
 
-use rollcall_api_types::ApiError;
+use rollcall_api_types::{ApiError, ItemKind};
 use rollcall_core::ServiceKey;
 use rollcall_core::registry::{Guarded, HiddenRows};
 use rollcall_node::NodeError;
 use smol_str::SmolStr;
 
+use crate::request::error_details::Because;
 use crate::request::names;
 
 #[doc(hidden)]
@@ -49,6 +50,7 @@ impl From<RecordError> for NamingError {
     fn from(error: RecordError) -> Self {
         match error {
             RecordError::NoNamespace(id) => ApiError::not_found(format!("there is no namespace {id}"))
+                .because(ItemKind::Namespace.missing(id))
                 .at("namespace")
                 .into(),
             RecordError::NoService(service) => no_service(&service).into(),
@@ -60,5 +62,6 @@ impl From<RecordError> for NamingError {
 }
 
 pub(super) fn no_service(service: &ServiceKey) -> ApiError {
-    ApiError::not_found(format!("there is no service {}", names::name_of(service)))
+    let name = names::name_of(service);
+    ApiError::not_found(format!("there is no service {name}")).because(ItemKind::Service.missing(name))
 }

@@ -3,8 +3,8 @@
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
-use rollcall_api_types::ApiError;
 use rollcall_api_types::naming::ServiceSelector;
+use rollcall_api_types::{ApiError, ErrorDetail};
 use rollcall_core::ServiceKey;
 use rollcall_core::model::service_key::GROUP_SEPARATOR;
 use rollcall_core::model::{glob, host};
@@ -15,6 +15,7 @@ use rollcall_platform::ip_network::Network;
 use rollcall_settings::address::without_brackets;
 use serde::{Deserialize, Serialize};
 
+use crate::request::error_details::Because;
 use crate::request::names;
 
 /// Number of names that a walk copies while it locks the catalogue.
@@ -200,7 +201,9 @@ impl IpFilter {
             .is_some_and(|(first, _)| first.parse::<IpAddr>().is_ok());
         // An IPv6 address has many spellings.
         if is_network || address.parse::<Ipv6Addr>().is_ok() {
-            let network = Network::read(address).map_err(|error| ApiError::invalid("ip", error))?;
+            let network = Network::read(address).map_err(|error| {
+                ApiError::invalid("ip", error).because(ErrorDetail::form("10.0.0.1, 10.0.0.0/24"))
+            })?;
             return Ok(IpFilter::Network(network, text.to_owned()));
         }
         Ok(IpFilter::Text(text.to_owned()))

@@ -4,7 +4,7 @@ use rollcall_api_types::naming::{
     InstanceAction, InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance,
     TouchedInstances,
 };
-use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
 use rollcall_core::registry::{Kind, Override, Publisher};
 use rollcall_core::{Instance, Metadata, limits};
 use rollcall_node::{Node, NodeError, Turn};
@@ -22,6 +22,7 @@ use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
 use crate::naming::target::Target;
 use crate::naming::{borrowed, instances, lending, rights};
+use crate::request::error_details::Because;
 use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
@@ -310,7 +311,11 @@ pub async fn add(
         .check_kind(&service, Kind::Persistent)
         .is_err()
     {
-        return Err(ApiError::conflict(format!("service {name} takes only ephemeral instances")).into());
+        return Err(
+            ApiError::conflict(format!("service {name} takes only ephemeral instances"))
+                .because(ErrorDetail::OnlyEphemeral)
+                .into(),
+        );
     }
     let added = InstanceQuery {
         service: name.clone(),
@@ -342,25 +347,34 @@ pub async fn deregister(
         .into_iter()
         .flat_map(|row| row.others.into_iter().chain([row.shown]))
         .collect();
+    let address = format!("{}:{}", row.ip, row.port);
     if publications
         .iter()
         .any(|one| matches!(one.publisher, Publisher::Connection(_)) && !one.is_orphan)
     {
-        let (ip, port) = (&row.ip, row.port);
-        let message =
-            format!("a live connection registers {ip}:{port}; stop its program, or quarantine the instance");
-        return Err(ApiError::conflict(message).into());
+        return Err(still_registered(
+            format_args!("a live connection registers {address}"),
+            &address,
+        ));
     }
     let is_ephemeral = publications.iter().all(|one| !one.instance.is_persistent);
     if is_ephemeral && matches!(&publications[..], [only] if only.publisher == Publisher::Mirror) {
-        let (ip, port) = (&row.ip, row.port);
-        let message =
-            format!("{ip}:{port} is registered at Nacos; stop its program, or quarantine the instance");
-        return Err(ApiError::conflict(message).into());
+        return Err(still_registered(
+            format_args!("{address} is registered at Nacos"),
+            &address,
+        ));
     }
     let done = registrations::remove_as_operator(app, sender, &service, row, is_ephemeral).await;
     done.map_err(|error| match error {
         RegistrationError::Node(error) => error.into(),
         RegistrationError::Unanswered => ApiError::unavailable("the removal was not complete in time").into(),
     })
+}
+
+fn still_registered(finding: std::fmt::Arguments<'_>, address: &str) -> NamingError {
+    let error = ApiError::conflict(format_args!(
+        "{finding}; stop its program, or quarantine the instance"
+    ));
+    let address = address.to_owned();
+    error.because(ErrorDetail::InstanceRegistered { address }).into()
 }

@@ -7,7 +7,7 @@ use rollcall_api_types::naming::{
     InstanceAttributes, InstanceInfo, InstancePublisher, InstanceQuery, InstanceStatus, InstancesQuery,
     PublisherKind,
 };
-use rollcall_api_types::{ApiError, Cursor, Page, Time};
+use rollcall_api_types::{ApiError, Cursor, ErrorDetail, Page, Time};
 use rollcall_core::model::host;
 use rollcall_core::registry::{Publication, Publisher, RowDetails, Service};
 use rollcall_core::{Instance, Now, RowAddress, RowKey, ServiceKey};
@@ -18,6 +18,7 @@ use crate::application::Application;
 use crate::naming::filters::{IpFilter, ServiceFilter, is_among, just_after};
 use crate::naming::overrides::Overrides;
 use crate::naming::rows;
+use crate::request::error_details::Because;
 use crate::request::names;
 use crate::request::sender::Sender;
 use crate::request::text_filter::{TextFilter, bounded};
@@ -42,10 +43,10 @@ pub(super) struct InstanceFilter {
 impl InstanceFilter {
     pub(super) fn read(query: &InstancesQuery, services: ServiceFilter) -> Result<Self, ApiError> {
         if query.metadata.len() > CONDITIONS_MAX {
-            return Err(ApiError::invalid(
-                "metadata",
-                format!("at most {CONDITIONS_MAX} conditions"),
-            ));
+            return Err(
+                ApiError::invalid("metadata", format!("at most {CONDITIONS_MAX} conditions"))
+                    .because(ErrorDetail::TooMany { max: CONDITIONS_MAX }),
+            );
         }
         let condition = |text: &String| {
             bounded("metadata", Some(text))?;
@@ -53,7 +54,8 @@ impl InstanceFilter {
                 .split_once('=')
                 .map_or((text.as_str(), None), |(key, value)| (key, Some(value)));
             match key.is_empty() {
-                true => Err(ApiError::invalid("metadata", "want key=value, or key")),
+                true => Err(ApiError::invalid("metadata", "want key=value, or key")
+                    .because(ErrorDetail::form("key=value, key"))),
                 false => Ok((key.to_owned(), value.map(str::to_owned))),
             }
         };

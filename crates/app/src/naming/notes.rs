@@ -8,7 +8,7 @@
 //! the Nacos API.
 
 use rollcall_api_types::naming::OverrideKey;
-use rollcall_api_types::{ApiError, Span, Time};
+use rollcall_api_types::{ApiError, ErrorDetail, Span, Time};
 use rollcall_core::registry::{self, Override, Record, RecordKey, RowOp};
 use rollcall_core::{Limit, Millis, Now, ServiceKey};
 use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
@@ -18,7 +18,9 @@ use serde::{Deserialize, Serialize};
 use crate::naming::aspects::Aspect;
 use crate::naming::target::Target;
 use crate::request::durations::check_duration;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 use crate::store::carrier_record::{self, digest};
 
 /// Who sets an override, why, and until when.
@@ -57,12 +59,12 @@ impl Intent {
         let length = node
             .limits()
             .check(Limit::ReasonBytes, reason.map_or(0, str::len));
-        length.map_err(|above| ApiError::invalid("reason", above))?;
+        length.map_err(|above| value_rules::above_limit("reason", above))?;
         if reason.is_some_and(|reason| reason.contains(char::is_control)) {
-            return Err(ApiError::invalid(
-                "reason",
-                "want one line without control characters",
-            ));
+            return Err(
+                ApiError::invalid("reason", "want one line without control characters")
+                    .because(ErrorDetail::OneLine),
+            );
         }
         duration.map_or(Ok(()), check_duration)?;
         let user = sender.event_author(None).and_then(|author| author.user.clone());

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo, OverrideKey};
-use rollcall_api_types::{ApiError, Name, Span};
+use rollcall_api_types::{ApiError, ErrorDetail, Name, Span};
 use rollcall_core::registry::{self, GUARD_MAX, HiddenRows, Override, Quarantine, Record, RecordKey};
 use rollcall_core::{Millis, RowKey, ServiceKey};
 use rollcall_node::rights::Scope;
@@ -19,6 +19,7 @@ use crate::naming::notes::{Intent, Note};
 use crate::naming::overrides::Overrides;
 use crate::naming::target::{Target, guarded};
 use crate::naming::{record_changes, rights};
+use crate::request::error_details::Because;
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::names;
 use crate::request::naming_error::NamingError;
@@ -77,7 +78,9 @@ pub fn set_guard(
 ) -> Result<OverrideInfo, NamingError> {
     let guarded = guarded(&query.namespace, query.group.as_deref(), query.name.as_deref())?;
     if guard.keep_for.0 > GUARD_MAX.0 {
-        return Err(ApiError::invalid("keepFor", format!("at most {}", Span(GUARD_MAX.0))).into());
+        let max = Span(GUARD_MAX.0);
+        let error = ApiError::invalid("keepFor", format_args!("at most {max}"));
+        return Err(error.because(ErrorDetail::out_of_range(0, max)).into());
     }
     let (node, now) = (app.executor().node(), app.executor().now());
     let intent = Intent::read(node, sender, guard.reason.as_deref(), guard.duration, now)?;

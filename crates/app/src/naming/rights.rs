@@ -1,10 +1,11 @@
 //! Rights that admission control cannot check, because they depend on the body of a request or on what it matches.
 
 use rollcall_api_types::naming::{HiddenService, Written};
-use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
 use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{NodeError, Subject};
 
+use crate::request::error_details::Because;
 use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
@@ -16,6 +17,9 @@ pub(super) fn check_write<'a>(sender: &Sender, subject: impl Into<Subject<'a>>) 
             ErrorCode::Forbidden,
             format!("this call needs the permission w on {subject}"),
         )
+        .because(ErrorDetail::NeedsWrite {
+            resource: subject.to_string(),
+        })
     };
     sender.may(subject).write.then_some(()).ok_or_else(refusal)
 }
@@ -45,7 +49,10 @@ pub(super) fn check_operator(sender: &Sender) -> Result<(), NamingError> {
         (false, _) => {
             let message =
                 "this call needs the role ROLE_OPERATOR, because it sets or ends a quarantine or a guard";
-            Err(ApiError::new(ErrorCode::Forbidden, message).into())
+            let role = "ROLE_OPERATOR".to_owned();
+            Err(ApiError::new(ErrorCode::Forbidden, message)
+                .because(ErrorDetail::NeedsRole { role })
+                .into())
         }
     }
 }

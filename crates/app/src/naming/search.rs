@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join3;
 use rollcall_api_types::naming::{ClientIdentity, SearchHit, SearchKind, SearchQuery, SearchResult};
-use rollcall_api_types::{ApiError, ColdSort, Limit, MissingMember};
+use rollcall_api_types::{ApiError, ColdSort, ErrorDetail, Limit, MissingMember};
 use rollcall_core::registry::Service;
 use rollcall_core::{Instance, Now};
 use rollcall_node::Node;
@@ -20,6 +20,7 @@ use crate::configs;
 use crate::naming::clients::{Client, ClientFilter, Clients};
 use crate::naming::filters::{IpFilter, ServiceFilter, is_among};
 use crate::naming::{rows, services};
+use crate::request::error_details::Because;
 use crate::request::member_questions::{Answers, Question, ask_all};
 use crate::request::names;
 use crate::request::sender::Sender;
@@ -49,10 +50,14 @@ impl Wanted {
     fn read(query: &SearchQuery) -> Result<Self, ApiError> {
         let text = query.q.trim();
         if text.is_empty() || text.chars().count() > QUERY_MAX {
-            return Err(ApiError::invalid(
-                "q",
-                format!("want 1 to {QUERY_MAX} characters"),
-            ));
+            return Err(
+                ApiError::invalid("q", format!("want 1 to {QUERY_MAX} characters")).because(
+                    ErrorDetail::Length {
+                        min: 1,
+                        max: QUERY_MAX,
+                    },
+                ),
+            );
         }
         let limit = Limit::try_from(i64::from(query.limit.unwrap_or(20)));
         let socket = text.parse::<SocketAddr>().ok();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rollcall_api_types::naming::{
     HealthCheck, HealthCheckKind, NewService, ServiceChange, ServiceClusterQuery,
 };
-use rollcall_api_types::{ApiError, Name};
+use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name};
 use rollcall_core::registry::{ClusterSettings, Kind, ServiceSettings};
 use rollcall_core::{Limit, ServiceKey};
 use rollcall_node::{Node, NodeError, Turn};
@@ -15,8 +15,10 @@ use serde_json::json;
 use crate::application::Application;
 use crate::naming::error::no_service;
 use crate::naming::record_changes::{check_namespace, set_cluster};
+use crate::request::error_details::Because;
 use crate::request::names;
 use crate::request::naming_error::NamingError;
+use crate::request::value_rules;
 
 /// Creates a service.
 ///
@@ -99,10 +101,7 @@ pub fn set_check(
 fn health_checker(node: &Node, check: &HealthCheck) -> Result<String, ApiError> {
     let status = check.expected_status.unwrap_or(200);
     if !(100..=599).contains(&status) {
-        return Err(ApiError::invalid(
-            "expectedStatus",
-            "want a number from 100 to 599",
-        ));
+        return Err(value_rules::out_of_range("expectedStatus", 100, 599));
     }
     let has_http_fields = check.path.is_some() || check.headers.is_some() || check.expected_status.is_some();
     let checker = match check.kind {
@@ -124,13 +123,13 @@ fn health_checker(node: &Node, check: &HealthCheck) -> Result<String, ApiError> 
     };
     let text = checker.to_string();
     let length = node.limits().check(Limit::SelectorBytes, text.len());
-    length.map_err(|above| ApiError::invalid("path", above))?;
+    length.map_err(|above| value_rules::above_limit("path", above))?;
     health_checks::check_settings(&text).map_err(|error| ApiError::invalid("headers", error))?;
     Ok(text)
 }
 
 fn threshold(share: f64) -> Result<f64, ApiError> {
-    let wrong = || ApiError::invalid("protectThreshold", "want a number from 0 to 1");
+    let wrong = || value_rules::out_of_range("protectThreshold", 0, 1);
     (0.0..=1.0).contains(&share).then_some(share).ok_or_else(wrong)
 }
 
@@ -146,10 +145,12 @@ fn write(
     let name = names::name_of(service);
     app.executor().with_node(change).map_err(|error| match error {
         NodeError::NoService(_) => no_service(service).into(),
-        NodeError::ServiceExists(_) => ApiError::conflict(format!("service {name} exists already")).into(),
-        NodeError::ServiceNotEmpty(_) => {
-            ApiError::conflict(format!("service {name} still has instances")).into()
-        }
+        NodeError::ServiceExists(_) => ApiError::conflict(format!("service {name} exists already"))
+            .because(ItemKind::Service.exists(&name))
+            .into(),
+        NodeError::ServiceNotEmpty(_) => ApiError::conflict(format!("service {name} still has instances"))
+            .because(ErrorDetail::ServiceHasInstances)
+            .into(),
         error => error.into(),
     })
 }

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `sender` | who has sent it, and its way through admission control |
 //! | `names`, `durations`, `naming_error` | checks the names in it, and turns them into keys; checks a duration; why it fails |
+//! | [`error_details`], [`value_rules`] | the codes and arguments beside the messages of errors; the errors of common rules |
 //! | `member_questions` | asks the other members |
 //! | `scans` | reads all rows off the request threads |
 //! | `text_filter`, `filter_values`, `sorted_page` | filters and pages of lists |
 
 pub(crate) mod durations;
+pub mod error_details;
 pub(crate) mod filter_values;
 pub(crate) mod member_questions;
 pub(crate) mod names;
@@ -17,6 +19,7 @@ pub(crate) mod scans;
 pub(crate) mod sender;
 pub(crate) mod sorted_page;
 pub(crate) mod text_filter;
+pub mod value_rules;
 
 pub use member_questions::{Answers, Question, ask_all, ask_others};
 pub use naming_error::NamingError;

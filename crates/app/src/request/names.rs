@@ -3,22 +3,37 @@
 use std::collections::BTreeMap;
 
 use rollcall_api_types::naming::InstanceKey;
-use rollcall_api_types::{ApiError, Name, Time};
+use rollcall_api_types::{ApiError, ErrorDetail, Name, Time};
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::{ConfigurationKey, Instance, Metadata, Millis, Now, ServiceKey, Violation, limits};
 use smol_str::SmolStr;
 
+use crate::request::error_details::Because;
+use crate::request::value_rules;
+
 type Rule = fn(&str) -> Result<(), Violation>;
 
-/// Checks a text that must not be blank. `allowed` says in words what `rule` takes.
-fn checked<'a>(field: &str, text: &'a str, rule: Rule, allowed: &str) -> Result<&'a str, ApiError> {
+/// Checks a text that must not be blank. `wrong` makes the error for a text whose characters `rule` does not take.
+fn checked<'a>(
+    field: &str,
+    text: &'a str,
+    rule: Rule,
+    wrong: &dyn Fn(&str) -> ApiError,
+) -> Result<&'a str, ApiError> {
     match rule(text) {
-        Ok(()) if text.trim().is_empty() => Err(ApiError::invalid(field, "it must not be blank")),
+        Ok(()) if text.trim().is_empty() => Err(value_rules::blank(field)),
         Ok(()) => Ok(text),
         Err(Violation::TooLong { max, .. }) => {
-            Err(ApiError::invalid(field, format!("at most {max} characters")))
+            Err(ApiError::invalid(field, format!("at most {max} characters"))
+                .because(ErrorDetail::TooLong { max }))
         }
-        Err(_) => Err(ApiError::invalid(field, allowed)),
+        Err(_) => Err(wrong(field)),
+    }
+}
+
+fn only(allowed: &str) -> impl Fn(&str) -> ApiError {
+    move |field| {
+        ApiError::invalid(field, format_args!("only {allowed}")).because(ErrorDetail::characters(allowed))
     }
 }
 
@@ -27,12 +42,12 @@ pub(crate) fn namespace(text: &str) -> Result<&str, ApiError> {
         "namespace",
         text.trim(),
         limits::check_namespace,
-        "only A-Z a-z 0-9 - _",
+        &only("A-Z a-z 0-9 - _"),
     )
 }
 
 pub(crate) fn group(text: &str) -> Result<&str, ApiError> {
-    checked("group", text, limits::check_group, "only A-Z a-z 0-9 - _ . :")
+    checked("group", text, limits::check_group, &only("A-Z a-z 0-9 - _ . :"))
 }
 
 pub(crate) fn name(text: &str) -> Result<&str, ApiError> {
@@ -42,15 +57,20 @@ pub(crate) fn name(text: &str) -> Result<&str, ApiError> {
 /// The name of a service in this field.
 pub(crate) fn name_in<'a>(field: &str, text: &'a str) -> Result<&'a str, ApiError> {
     let allowed = "no leading @, no @@, no blanks, no control characters and no Chinese characters";
-    checked(field, text, limits::check_service_name, allowed)
+    let wrong = |field: &str| ApiError::invalid(field, allowed).because(ErrorDetail::ServiceName);
+    checked(field, text, limits::check_service_name, &wrong)
 }
 
 pub(crate) fn ip(text: &str) -> Result<&str, ApiError> {
-    checked("ip", text, limits::check_ip, "want an IP address or a host name")
+    let wrong = |field: &str| {
+        let value = limits::clipped(text).into();
+        ApiError::invalid(field, "want an IP address or a host name").because(ErrorDetail::Address { value })
+    };
+    checked("ip", text, limits::check_ip, &wrong)
 }
 
 pub(crate) fn cluster(text: &str) -> Result<&str, ApiError> {
-    checked("cluster", text, limits::check_cluster, "only A-Z a-z 0-9 - _")
+    checked("cluster", text, limits::check_cluster, &only("A-Z a-z 0-9 - _"))
 }
 
 pub(crate) fn cluster_or_default(text: Option<&str>) -> Result<SmolStr, ApiError> {
@@ -94,12 +114,7 @@ pub(crate) fn instance_key(service: &ServiceKey, instance: &Instance) -> Instanc
 }
 
 pub(crate) fn weight(weight: f64) -> Result<f64, ApiError> {
-    let rule = |_| {
-        ApiError::invalid(
-            "weight",
-            format!("want a number from 0 to {}", limits::MAX_WEIGHT),
-        )
-    };
+    let rule = |_| value_rules::out_of_range("weight", 0, limits::MAX_WEIGHT);
     limits::check_weight(weight).map(|()| weight).map_err(rule)
 }
 
@@ -111,6 +126,7 @@ pub(crate) fn metadata(pairs: &BTreeMap<String, String>, most: usize) -> Result<
             "metadata",
             format!("at most {most} characters in all keys and values"),
         )
+        .because(ErrorDetail::TooLong { max: most })
     };
     limits::check_metadata(&metadata, most).map_err(rule)?;
     Ok(metadata)

@@ -1,10 +1,12 @@
 //! The filter of lists by a text.
 
-use rollcall_api_types::ApiError;
+use rollcall_api_types::{ApiError, ErrorDetail};
 use rollcall_core::ServiceKey;
 use rollcall_core::model::glob;
 use rollcall_core::model::service_key::GROUP_SEPARATOR;
 use serde::{Deserialize, Serialize};
+
+use crate::request::error_details::Because;
 
 /// Longest text to search for, in bytes.
 const TEXT_MAX: usize = 1024;
@@ -70,7 +72,12 @@ impl TextFilter {
 /// Refuses a long text in a filter.
 pub(crate) fn bounded<'a>(field: &str, text: Option<&'a str>) -> Result<Option<&'a str>, ApiError> {
     match text.is_some_and(|text| text.len() > TEXT_MAX) {
-        true => Err(ApiError::invalid(field, format!("at most {TEXT_MAX} bytes"))),
+        true => Err(
+            ApiError::invalid(field, format!("at most {TEXT_MAX} bytes")).because(ErrorDetail::ByteLength {
+                min: 0,
+                max: TEXT_MAX,
+            }),
+        ),
         false => Ok(text),
     }
 }

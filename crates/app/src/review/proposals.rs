@@ -1,7 +1,7 @@
 //! Opens, rejects and withdraws proposals.
 
 use rollcall_api_types::review::{ProposalBody, ProposalDetails, ProposalQuery};
-use rollcall_api_types::{ApiError, ErrorCode, Name, U64};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name, U64};
 use rollcall_consensus::parts::configurations::rules::Exemption;
 use rollcall_consensus::parts::configurations::{Author, Edit, hex};
 use rollcall_consensus::parts::proposals::closed::{ClosedProposal, Ending};
@@ -20,6 +20,7 @@ use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::request::error_details::{Because, noted};
 use crate::request::sender::Sender;
 use crate::rollouts::start::check_services;
 use crate::rules::rollout_rules;
@@ -237,7 +238,8 @@ impl Proposals<'_> {
             }),
             Err(_) => Err(ApiError::conflict(
                 "proposals need a login, so that author and reviewer are known",
-            )),
+            )
+            .because(ErrorDetail::ReviewNeedsLogins)),
         }
     }
 }
@@ -253,10 +255,16 @@ pub(super) fn check(content: Option<&str>, details: &ProposalDetails) -> Result<
             "remove",
             "a removal has no attributes and no plan",
         )),
-        Some(content) if content.len() > CONTENT => {
-            Err(ApiError::new(ErrorCode::TooLarge, "content: a proposal has at most 1 MiB").at("content"))
-        }
-        _ => details.plan.as_ref().map(Plan::new).transpose().map(drop),
+        Some(content) if content.len() > CONTENT => Err(ApiError::new(
+            ErrorCode::TooLarge,
+            "content: a proposal has at most 1 MiB",
+        )
+        .because(ErrorDetail::ByteLength { min: 0, max: CONTENT })
+        .at("content")),
+        _ => details
+            .plan
+            .iter()
+            .try_for_each(|plan| Plan::checked(plan, &Default::default()).map(drop).map_err(noted)),
     }
 }
 

@@ -66,9 +66,19 @@ async fn preview(
     let survey = survey::take(app, key, &rollout, [0; 16], probing).await;
     let services = survey::services(key, &rollout);
     let scope = sender.scope.clone();
-    let rehearse = move |_: &_| rollout.preview(&survey, &services, &|service| scope.shows(service));
+    let rehearse = move |_: &_| {
+        let seen = rollout.preview(&survey, &services, &|service| scope.shows(service));
+        // The preview has only the text of the obstacle, and its detail must be noted on the task of the request.
+        let obstacle = seen
+            .obstacle
+            .as_ref()
+            .and_then(|_| rollout.start(&survey, rollout.started).err());
+        (seen, obstacle)
+    };
+    let (seen, obstacle) = app.scans().run(rehearse).await;
     RolloutPreview {
         is_new: app.configurations().table().releases(key).formal().is_none(),
-        ..app.scans().run(rehearse).await
+        obstacle: obstacle.map(start::worded),
+        ..seen
     }
 }

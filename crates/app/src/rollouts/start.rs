@@ -3,20 +3,21 @@
 use std::sync::Arc;
 
 use rollcall_api_types::rollouts::{self as api, RolloutBody, RolloutPlan, RolloutState};
-use rollcall_api_types::{ApiError, Name};
+use rollcall_api_types::{ApiError, ErrorDetail, Name};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{Action, Audience, Edit, Release, Which};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::differences::{Differences, Typed};
 use rollcall_domain::configs::draft::table_key;
-use rollcall_rollout::{Plan, Rollout, WatchedServices};
+use rollcall_rollout::{Obstacle, Plan, Rollout, WatchedServices};
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of, name_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
+use crate::request::error_details::{Because, detail_of, noted};
 use crate::request::sender::Sender;
 use crate::rollouts::limits::OpenRollouts;
 use crate::rollouts::state::{StoredRollout, clocks};
@@ -43,7 +44,7 @@ pub(super) fn planned(
     key: &ConfigurationKey,
     wanted: &RolloutPlan,
 ) -> Result<Rollout, RequestError> {
-    let plan = Plan::with_defaults(wanted, &default_plan(app, key)?)?;
+    let plan = Plan::checked(wanted, &default_plan(app, key)?).map_err(noted)?;
     Ok(Rollout::new(plan, clocks(app.executor().now()).wall))
 }
 
@@ -170,7 +171,9 @@ pub(crate) async fn prepare(
     let mut rollout = planned(app, &key, plan)?;
     app.configurations().check_no_upstream("a rollout")?;
     if let Some(Repetition::Published(_)) = repetition(app, &edit, &rollout.plan).await? {
-        return Err(refusal(&key, "it has this content already").into());
+        return Err(refusal(&key, "it has this content already")
+            .because(ErrorDetail::SameContent)
+            .into());
     }
     if let Some(obstacle) = obstacle(app, &key) {
         return Err(refusal(&key, obstacle).into());
@@ -182,7 +185,7 @@ pub(crate) async fn prepare(
     Ok(command(
         app,
         edit,
-        &started.map_err(|obstacle| refusal(&key, obstacle))?,
+        &started.map_err(|obstacle| refusal(&key, worded(obstacle)))?,
     )?)
 }
 
@@ -234,9 +237,13 @@ pub(super) fn command(app: &Application, mut edit: Edit, rollout: &Rollout) -> R
 pub(super) fn obstacle(app: &Application, key: &ConfigurationKey) -> Option<String> {
     let rollouts = app.rollouts();
     Some(if rollouts.get(key).is_some_and(|stored| stored.row.is_gray) {
-        "it has a rollout already; abort or promote that first".into()
+        "it has a rollout already; abort or promote that first"
+            .to_owned()
+            .because(ErrorDetail::HasRollout)
     } else if app.configurations().table().releases(key).gray().next().is_some() {
-        "it has a gray release; withdraw or promote that first".into()
+        "it has a gray release; withdraw or promote that first"
+            .to_owned()
+            .because(ErrorDetail::HasGrayRelease)
     } else if !app.events().is_on() {
         "a rollout needs the event journal, which the setting events_size switches off".into()
     } else if let Some(limit) = OpenRollouts::count(rollouts).reached_limit(key.namespace()) {
@@ -250,6 +257,21 @@ pub(super) fn obstacle(app: &Application, key: &ConfigurationKey) -> Option<Stri
     })
 }
 
-fn refusal(key: &ConfigurationKey, obstacle: impl std::fmt::Display) -> ApiError {
-    ApiError::conflict(format!("cannot roll out {}: {obstacle}", name_of(key)))
+/// The text of what keeps the first step from beginning.
+pub(super) fn worded(obstacle: Obstacle) -> String {
+    obstacle.to_string().because(match obstacle {
+        Obstacle::NoListeners => Some(ErrorDetail::NoListeners),
+        Obstacle::HealthPath(path) => Some(ErrorDetail::HealthPathFails { path }),
+        Obstacle::CheckUrl => Some(ErrorDetail::CheckUrlFails),
+        Obstacle::SharedAddress(listeners, address) => {
+            Some(ErrorDetail::SharedAddress { listeners, address })
+        }
+        Obstacle::LargeFirstStep(listeners) => Some(ErrorDetail::LargeFirstStep { listeners }),
+        Obstacle::NobodyLeft | Obstacle::State(_) => None,
+    })
+}
+
+fn refusal(key: &ConfigurationKey, obstacle: impl AsRef<str>) -> ApiError {
+    let obstacle = obstacle.as_ref();
+    ApiError::conflict(format!("cannot roll out {}: {obstacle}", name_of(key))).because(detail_of(obstacle))
 }

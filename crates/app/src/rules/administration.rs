@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use rollcall_api_types::review::{ChangeRule, Requirements, RuleBody};
-use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::rules::{MAX_RULES, Pattern, Rule};
 use rollcall_consensus::parts::configurations::{Command, Outcome, was_undone};
@@ -22,7 +22,9 @@ use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
+use crate::request::error_details::{Because, noted};
 use crate::request::sender::Sender;
+use crate::request::value_rules;
 use crate::store::documents::Document;
 use crate::store::documents::plans::StoredPlan;
 
@@ -64,7 +66,9 @@ pub async fn set(app: &Application, pattern: &str, body: RuleBody) -> Result<Cha
     let rule = checked(app, pattern_of(app, pattern)?, body)?;
     if rule.review && app.executor().node().rights().login() != Login::On {
         let why = "it needs the setting auth = \"on\": without logins there is no second user";
-        return Err(ApiError::invalid("review", why).into());
+        return Err(ApiError::invalid("review", why)
+            .because(ErrorDetail::ReviewNeedsLogins)
+            .into());
     }
     let changed = Changed {
         before: json!(find(app, &rule.pattern)),
@@ -135,7 +139,10 @@ pub async fn requirements(
 
 /// Reads a pattern whose namespace is an id.
 pub(crate) fn literal_pattern(text: &str) -> Result<Pattern, ApiError> {
-    rule_pattern::read(text).map_err(|error| ApiError::invalid("pattern", error))
+    rule_pattern::read(text).map_err(|error| {
+        ApiError::invalid("pattern", error)
+            .because(ErrorDetail::form("prod:*, prod:DEFAULT_GROUP:config/orders*"))
+    })
 }
 
 /// Reads a pattern whose namespace is an id, or else a name. Any other text counts as an id: clients need not create their
@@ -181,14 +188,21 @@ pub(crate) fn checked(app: &Application, pattern: Pattern, body: RuleBody) -> Re
         );
     }
     if !body.review && body.rollout.is_none() {
-        return Err(ApiError::invalid("review", "a rule asks for a review, a rollout, or both").into());
+        return Err(
+            ApiError::invalid("review", "a rule asks for a review, a rollout, or both")
+                .because(ErrorDetail::EmptyRule)
+                .into(),
+        );
     }
     if body.exempt_roles.len() > EXEMPT_ROLES {
-        return Err(ApiError::invalid("exemptRoles", format_args!("want at most {EXEMPT_ROLES}")).into());
+        return Err(value_rules::too_many("exemptRoles", EXEMPT_ROLES).into());
     }
-    body.rollout.as_ref().map(Plan::new).transpose()?;
+    if let Some(plan) = &body.rollout {
+        Plan::checked(plan, &Default::default()).map_err(noted)?;
+    }
     let role = |name: &String| {
-        users::rules::name("role", name).map_err(|error| ApiError::invalid("exemptRoles", error))
+        users::rules::name("role", name)
+            .map_err(|error| ApiError::invalid("exemptRoles", error).because(ErrorDetail::AccountName))
     };
     let stored = |plan| {
         let mut plan = StoredPlan::from(plan);

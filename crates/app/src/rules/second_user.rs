@@ -1,10 +1,12 @@
 //! Decides whether a caller is another person than the author of a proposal, as far as accounts tell.
 
-use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail};
 use rollcall_consensus::parts::proposals::Proposal;
 use rollcall_consensus::parts::users::Provider;
 use rollcall_domain::users::external::prefix;
 use rollcall_node::rights::Identity;
+
+use crate::request::error_details::Because;
 
 /// Refuses a caller who cannot approve this proposal, whatever the rights are.
 pub(crate) fn check(caller: &Identity, open: &Proposal) -> Result<(), ApiError> {
@@ -30,7 +32,7 @@ pub(crate) fn check_against(caller: &Identity, author: &str, maker: Option<&str>
         (Identity::User(..), _) => return Ok(()),
         _ => "only a user can approve a proposal, not a machine token or the token of operators".to_owned(),
     };
-    Err(ApiError::new(ErrorCode::Forbidden, why))
+    Err(ApiError::new(ErrorCode::Forbidden, why).because(ErrorDetail::NeedsOtherApprover))
 }
 
 /// True for the names of users that differ only by their provider, by case, or by a domain that one of them lacks.

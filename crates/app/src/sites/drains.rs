@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rollcall_api_types::drains::{
     Drain, DrainBody, DrainQuery, DrainReport, DrainedCalls, DrainedCallsQuery, Drains, EndedDrain,
 };
-use rollcall_api_types::{ApiError, Time};
+use rollcall_api_types::{ApiError, ItemKind, Time};
 use rollcall_consensus::StoreError;
 use rollcall_core::events::Author;
 use rollcall_core::{Millis, RemoteNamespace};
@@ -16,6 +16,7 @@ use super::drained_calls::{at_all_members, at_this_member};
 use super::report::{SitesHere, older_readers};
 use crate::application::Application;
 use crate::request::durations::check_duration;
+use crate::request::error_details::Because;
 use crate::request::member_questions::ask_all;
 use crate::request::names;
 use crate::request::sender::Sender;
@@ -137,7 +138,8 @@ fn known_namespace<'a>(app: &Application, namespace: &'a str) -> Result<&'a str,
         || !node.registry().catalog().in_namespace(id).is_empty();
     match is_known {
         true => Ok(id),
-        false => Err(ApiError::not_found(format_args!("there is no namespace {id}"))),
+        false => Err(ApiError::not_found(format_args!("there is no namespace {id}"))
+            .because(ItemKind::Namespace.missing(id))),
     }
 }
 

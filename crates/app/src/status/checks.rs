@@ -1,6 +1,6 @@
 //! The second step of `status`: finds the problems and notes. A new check is one function, and one row of a table here.
 
-use rollcall_api_types::naming::{Problem, ProblemKind};
+use rollcall_api_types::naming::{CodedProblem, Problem, ProblemKind};
 use rollcall_consensus::Role;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::registry::{Record, RecordKey};
@@ -35,8 +35,10 @@ const CHECKS: &[Check] = &[
     Check::Filtered(fallback_notes::links),
     Check::Filtered(site_problems::unknown),
     Check::Filtered(member_problems::of_all_members),
-    Check::Filtered(site_problems::drains),
 ];
+
+/// The checks whose findings have no `ProblemKind` of their own, but a `ProblemCode`. Each leaves out what the caller may not see.
+const CODED_CHECKS: &[fn(&Reports<'_>) -> Vec<CodedProblem>] = &[site_problems::drains];
 
 /// The checks of what only one member knows. Each member runs them for its report.
 const MEMBER_CHECKS: &[fn(Asked<'_>) -> Vec<Problem>] =
@@ -46,7 +48,7 @@ const MEMBER_CHECKS: &[fn(Asked<'_>) -> Vec<Problem>] =
 const EXCUSES: &[fn(&Node, &Problem) -> bool] = &[dismissal::covers, site_problems::is_due_to_drain];
 
 /// All problems and notes that the caller may see, unsorted and with repetitions.
-pub(super) async fn run(reports: &Reports<'_>) -> Vec<Problem> {
+pub(super) async fn run(reports: &Reports<'_>) -> Vec<CodedProblem> {
     let Asked { app, scope, .. } = reports.asked;
     let mut problems = Vec::new();
     for check in CHECKS {
@@ -58,7 +60,12 @@ pub(super) async fn run(reports: &Reports<'_>) -> Vec<Problem> {
     dubbo::excuse(app, scope, &mut problems).await;
     let node = app.executor().node();
     problems.retain(|problem| !EXCUSES.iter().any(|excuses| excuses(node, problem)));
+    let coded = CODED_CHECKS.iter().flat_map(|find| find(reports));
     problems
+        .into_iter()
+        .map(CodedProblem::from)
+        .chain(coded)
+        .collect()
 }
 
 /// What this member adds to its report.

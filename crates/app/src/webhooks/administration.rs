@@ -6,7 +6,7 @@ use rollcall_api_types::webhooks::{
     self as api, NewWebhook, SecretRotation, SkippedEvent, WebhookAttempt, WebhookChange, WebhookSecret,
     WebhookWarnings,
 };
-use rollcall_api_types::{ApiError, ErrorCode, Span, Time};
+use rollcall_api_types::{ApiError, ErrorCode, ItemKind, Span, Time};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_consensus::parts::webhooks::{
@@ -22,6 +22,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::application::Application;
 use crate::audit::Changed;
+use crate::request::error_details::{Because, noted};
 use crate::store::documents::{Document, decode};
 use crate::store::errors::write_failure;
 use crate::webhooks::state::{Webhooks, definition_of};
@@ -95,9 +96,9 @@ pub async fn create(
     name: &str,
     new: NewWebhook,
 ) -> Result<(WebhookSecret, Changed), ApiError> {
-    check_name(name)?;
+    check_name(name).map_err(noted)?;
     let is_made = new.secret.is_none();
-    let definition = Definition::new(new, &random()?)?;
+    let definition = Definition::new(new, &random()?).map_err(noted)?;
     check_host(app, &definition)?;
     put(
         app.webhooks(),
@@ -129,7 +130,7 @@ pub async fn update(app: &Application, name: &str, change: WebhookChange) -> Res
     definition.prefix = change.prefix.unwrap_or(definition.prefix);
     definition.language = change.language.unwrap_or(definition.language);
     let (definition, is_enabled) = (
-        definition.checked()?,
+        definition.checked().map_err(noted)?,
         change.enabled.unwrap_or(webhook.is_enabled),
     );
     if has_url {
@@ -164,7 +165,9 @@ pub async fn rotate(
     let (webhook, definition) = find_newest(app, name).await?;
     let (is_made, wall) = (rotation.secret.is_none(), app.executor().now().wall);
     let until = app.executor().now().earliest() + Millis(rotation.overlap.unwrap_or(OVERLAP).0);
-    let definition = definition.rotated(rotation.secret, &random()?, until)?;
+    let definition = definition
+        .rotated(rotation.secret, &random()?, until)
+        .map_err(noted)?;
     put(
         app.webhooks(),
         name,
@@ -183,7 +186,7 @@ pub async fn rotate(
 /// # Errors
 /// 404; 503 when the store takes no write.
 pub async fn remove(app: &Application, name: &str) -> Result<(), ApiError> {
-    check_name(name)?;
+    check_name(name).map_err(noted)?;
     match app.webhooks().write(Command::Remove(name.into())).await {
         Ok(Outcome::Missing) => Err(missing(name)),
         written => written.map(drop).map_err(write_failure),
@@ -324,7 +327,9 @@ async fn put(
     let conflict = match webhooks.write(command).await.map_err(write_failure)? {
         Outcome::Done { .. } => return Ok(()),
         Outcome::TooMany => format!("there are {MAX_WEBHOOKS} webhooks already; remove one first"),
-        _ if base == Some(0) => format!("the webhook {name} exists already"),
+        _ if base == Some(0) => {
+            format!("the webhook {name} exists already").because(ItemKind::Webhook.exists(name))
+        }
         _ => format!("the webhook {name} has changed meanwhile; try again"),
     };
     Err(ApiError::conflict(conflict))
@@ -348,7 +353,7 @@ async fn until_watched(app: &Application, definition: &Definition) {
 }
 
 async fn find(app: &Application, name: &str) -> Result<Webhook, ApiError> {
-    check_name(name)?;
+    check_name(name).map_err(noted)?;
     let wanted = name.to_owned();
     match app.store().read(move |rows| part::find(rows, &wanted)).await {
         Ok(Some((webhook, _))) => Ok(webhook),
@@ -366,7 +371,7 @@ async fn find_newest(app: &Application, name: &str) -> Result<(Webhook, Definiti
 }
 
 fn missing(name: &str) -> ApiError {
-    ApiError::not_found(format_args!("there is no webhook {name}"))
+    ApiError::not_found(format_args!("there is no webhook {name}")).because(ItemKind::Webhook.missing(name))
 }
 
 fn check_host(app: &Application, definition: &Definition) -> Result<(), ApiError> {

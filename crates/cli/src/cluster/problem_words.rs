@@ -1,7 +1,7 @@
 //! The words for problems and notes, in `status`, `members` and `store`.
 
 use rollcall_api_types::naming::ProblemDetail::{Lost, Protected, Weightless};
-use rollcall_api_types::naming::{Problem, ProblemKind as Kind};
+use rollcall_api_types::naming::{CodedProblem, Problem, ProblemCode, ProblemKind as Kind};
 
 use crate::naming::selection::{arguments_for, short_name};
 use crate::output::counted;
@@ -12,14 +12,27 @@ const BRIDGE_FAILING: &str =
     "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail";
 
 /// What is wrong and since when, its effect, and the next step.
-pub(crate) fn sentence(problem: &Problem) -> String {
+pub(crate) fn sentence(CodedProblem { code, problem, .. }: &CodedProblem) -> String {
+    let node = problem.node.as_deref().unwrap_or("a member");
+    let message = problem.message.as_deref().unwrap_or_default();
+    let (finding, advice) = match code {
+        ProblemCode::NamespaceDrained => (
+            format!(
+                "{message} is drained until {}",
+                problem.until.map(exact).unwrap_or_default()
+            ),
+            format!(
+                "Its calls go to other sites where they can. `rollcall sites drain -n {message} --undo` ends that"
+            ),
+        ),
+        ProblemCode::ClusterSecretWellKnown => (
+            format!("the {message} of {node} is a well-known sample"),
+            "Anybody can join. See docs/operate/tls.md#change-the-cluster-secret".into(),
+        ),
+        _ => (finding(problem), advice(problem)),
+    };
     let since = problem.since.map(|since| format!(", for {}", age(since)));
-    format!(
-        "{}{}. {}",
-        finding(problem),
-        since.unwrap_or_default(),
-        advice(problem)
-    )
+    format!("{finding}{}. {advice}", since.unwrap_or_default())
 }
 
 fn lack_of_instances(problem: &Problem, name: &str) -> String {
@@ -42,20 +55,6 @@ fn refused(problem: &Problem, reason: &str) -> String {
 fn unknown_source(source: &str, n_rules: usize) -> String {
     let rules = counted(n_rules, "fallback rule");
     format!("no site provides {source}, a source of {rules}")
-}
-
-fn readers_or_drain(problem: &Problem, message: &str) -> String {
-    match problem.until {
-        Some(until) => format!("{message} is drained until {}", exact(until)),
-        None => format!("another site reads {message}"),
-    }
-}
-
-fn advice_on_sites(problem: &Problem) -> String {
-    match problem.until.and(problem.message.as_ref()) {
-        Some(id) => format!("Its calls go to other sites where they can. `rollcall sites drain -n {id} --undo` ends that"),
-        None => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
-    }
 }
 
 fn denied_secrets(name: &str) -> String {
@@ -115,7 +114,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
         Kind::SiteUnreachable => format!("{node} cannot read a site{aside}"),
         Kind::SiteUnknown => unknown_source(message, count),
-        Kind::ReadBySites => readers_or_drain(problem, message),
+        Kind::ReadBySites => format!("another site reads {message}"),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
@@ -135,7 +134,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
             format!("{node} has another member list than a peer, or cannot use the newest one")
         }
         Kind::LoginsDiffer => format!("{node} serves everybody, while other nodes ask for a login"),
-        Kind::PeerPortOpen => open_peer_port(node, message),
+        Kind::PeerPortOpen => format!("{node} accepts members without a cluster secret"),
         Kind::PushesOff => "pushes are switched off, so subscribers learn of changes late".into(),
         Kind::LimitReached => format!("{node} has just refused calls above the limit {message}"),
         Kind::LimitNear => format!("{node} has used 80 % or more of the limit {message}"),
@@ -159,13 +158,6 @@ fn advice_on_instances(problem: &Problem, subject: &str) -> String {
         Some(Lost) => format!("The last one went without a deregistration. {or_dismiss}"),
         Some(Protected) => format!("Its protection threshold lets clients call the unhealthy ones. {why}"),
         _ => why,
-    }
-}
-
-fn open_peer_port(node: &str, setting: &str) -> String {
-    match setting {
-        "" => format!("{node} accepts members without a cluster secret"),
-        _ => format!("the {setting} of {node} is a well-known sample"),
     }
 }
 
@@ -211,7 +203,7 @@ fn advice(problem: &Problem) -> String {
         Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
         Kind::SiteUnreachable => "Stale lists are only the last resort, and missing ones add nothing. See `rollcall sites list`".into(),
         Kind::SiteUnknown => "It adds nothing; backups have rules, but no sites. Run `rollcall sites set`, or see `rollcall fallbacks list -A`".into(),
-        Kind::ReadBySites => advice_on_sites(problem),
+        Kind::ReadBySites => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
         Kind::NoHealthyInstance | Kind::KeptList => advice_on_instances(problem, &subject),
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),
@@ -231,7 +223,6 @@ fn advice(problem: &Problem) -> String {
         Kind::MemoryHigh => "At 75 % it refuses new clients. Give it more memory".into(),
         Kind::MemberListsDiffer => "Give all nodes the same list".into(),
         Kind::LoginsDiffer => "Set `auth` alike on all nodes".into(),
-        Kind::PeerPortOpen if problem.message.is_some() => "Anybody can join. See docs/operate/tls.md#change-the-cluster-secret".into(),
         Kind::PeerPortOpen => "Set `cluster_secret_file` on all nodes".into(),
         Kind::PushesOff => "Run `rollcall switches set pushEnabled true`".into(),
         Kind::LimitReached => "Mend the caller, or raise the limit".into(),

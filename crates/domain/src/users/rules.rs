@@ -21,6 +21,14 @@ const LDAP_PREFIX: &str = external::prefix(Provider::Ldap);
 /// The password that Nacos gives to all these users.
 const LDAP_PASSWORD: &str = "nacos";
 
+/// The rule in [`UserError::Illegal`] for the name of a user, a role or a machine token.
+pub const NAME_RULE: &str = "1 to 128 bytes without blanks, commas and control characters";
+/// The rule in [`UserError::Illegal`] for a password.
+pub const PASSWORD_RULE: &str = "a text of 1 to 72 bytes";
+/// The rule in [`UserError::Illegal`] for a group of LDAP.
+pub const LDAP_GROUP_RULE: &str =
+    "a whole DN of at most 512 bytes, such as cn=shop,ou=groups,dc=example,dc=org";
+
 /// Reason why a change of users is refused.
 #[derive(Debug, thiserror::Error)]
 pub enum UserError {
@@ -85,10 +93,7 @@ pub fn name(param: &'static str, text: &str) -> Result<SmolStr, UserError> {
     let is_odd = |c: char| c.is_control() || c.is_whitespace() || c == ',';
     match (1..=128).contains(&text.len()) && !text.contains(is_odd) {
         true => Ok(text.into()),
-        false => Err(UserError::Illegal(
-            param,
-            "1 to 128 bytes without blanks, commas and control characters",
-        )),
+        false => Err(UserError::Illegal(param, NAME_RULE)),
     }
 }
 
@@ -98,7 +103,7 @@ pub fn name(param: &'static str, text: &str) -> Result<SmolStr, UserError> {
 /// The rule.
 pub fn group(provider: Provider, text: &str) -> Result<SmolStr, UserError> {
     let rule = match provider {
-        Provider::Ldap => "a whole DN of at most 512 bytes, such as cn=shop,ou=groups,dc=example,dc=org",
+        Provider::Ldap => LDAP_GROUP_RULE,
         Provider::Oidc => "1 to 512 bytes without control characters",
     };
     external::group_name(provider, text).ok_or(UserError::Illegal("group", rule))
@@ -121,7 +126,7 @@ fn stored_group(provider: Provider, text: &str) -> Result<(), UserError> {
 pub fn password(text: &str) -> Result<Secret, UserError> {
     match text.len() <= 72 && !text.trim().is_empty() && !text.contains('\0') {
         true => Ok(Secret(text.to_owned())),
-        false => Err(UserError::Illegal("password", "a text of 1 to 72 bytes")),
+        false => Err(UserError::Illegal("password", PASSWORD_RULE)),
     }
 }
 

@@ -8,10 +8,11 @@ use rollcall_api_types::administration::{
     AuthMode, ChangePassword, CreateFirstAdministrator, GetOpenApi, GetSession, IssueToken, IssuedTokens,
     Session, SignIn, SignOut, User,
 };
-use rollcall_api_types::{ApiError, ErrorCode, May, openapi};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, May, openapi};
 use rollcall_app::auth::accounts::shown_user;
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
 use rollcall_app::auth::login::LoginError;
+use rollcall_app::request::error_details::Because;
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_node::rights::{Access, Denial, Identity};
 use rollcall_node::{Login, Subject, Verb};
@@ -44,11 +45,8 @@ pub(super) fn rows() -> Vec<Row> {
 impl From<LoginError> for Failure {
     fn from(error: LoginError) -> Self {
         match error {
-            LoginError::Denied(Denial::NoUser) => {
-                let mut failure = Failure::from(Denial::NoUser);
-                failure.error.message = "the name or the password is wrong".to_owned();
-                failure
-            }
+            LoginError::Denied(Denial::NoUser) => Failure::from(Denial::NoUser)
+                .reworded("the name or the password is wrong", ErrorDetail::WrongLogin),
             LoginError::Denied(denial) => denial.into(),
             LoginError::Provider(_) => ApiError::new(ErrorCode::Unauthenticated, error).into(),
             LoginError::NotSetUp(_) => ApiError::conflict(error).into(),
@@ -205,9 +203,9 @@ async fn change_password(request: Request<ChangePassword>) -> Result<(), Failure
         .await
     {
         // Not 401, because the session is as good as before.
-        Err(LoginError::Denied(Denial::NoUser)) => {
-            Err(ApiError::invalid("currentPassword", "it is wrong").into())
-        }
+        Err(LoginError::Denied(Denial::NoUser)) => Err(ApiError::invalid("currentPassword", "it is wrong")
+            .because(ErrorDetail::WrongPassword)
+            .into()),
         changed => {
             notes.changed([changed?]);
             Ok(())

@@ -7,9 +7,10 @@ use rollcall_api_types::administration::{
     ListUsers, MachineToken, PermissionAction, RemovePermission, RemoveToken, RemoveUser, Role,
     RotateTokenKey, UpdateUser, User, Warnings, WhoCan,
 };
-use rollcall_api_types::{ApiError, ErrorCode, Page, Span};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Page, Span};
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
 use rollcall_app::auth::administration::{UserChange, WarnedChange};
+use rollcall_app::request::error_details::Because;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_domain::users::warning::Warning;
 use rollcall_node::rights::Access;
@@ -143,7 +144,10 @@ async fn who_can(request: Request<WhoCan>) -> Result<Page<Account>, Failure> {
         PermissionAction::Rw => &[Access::Read, Access::Write],
     };
     let found = request.app.users().who_can(accesses, &request.query.resource);
-    let found = found.ok_or_else(|| ApiError::invalid("resource", format_args!("want {ONE_RESOURCE}")))?;
+    let found = found.ok_or_else(|| {
+        ApiError::invalid("resource", format_args!("want {ONE_RESOURCE}"))
+            .because(ErrorDetail::form("prod:DEFAULT_GROUP:config/orders.yaml"))
+    })?;
     let key = |account: &Account| (account.kind == AccountKind::Token, account.name.clone());
     Ok(Page::of(found, &request.query.paging, key)?)
 }
@@ -166,11 +170,15 @@ async fn create_token(request: Request<CreateToken>) -> Result<CreatedToken, Fai
         ..
     } = request;
     if body.roles.is_empty() {
-        return Err(ApiError::invalid("roles", "want at least one").into());
+        return Err(ApiError::invalid("roles", "want at least one")
+            .because(ErrorDetail::Required)
+            .into());
     }
     let seconds = body.life.map(|Span(millis)| {
         let seconds = u32::try_from(millis / 1_000).ok().and_then(NonZeroU32::new);
-        seconds.ok_or_else(|| ApiError::invalid("life", "want at least 1s"))
+        seconds.ok_or_else(|| {
+            ApiError::invalid("life", "want at least 1s").because(ErrorDetail::out_of_range("1s", "36500d"))
+        })
     });
     let roles = body.roles.iter().map(SmolStr::new).collect();
     let networks = body.networks.iter().map(SmolStr::new).collect();

@@ -2,22 +2,25 @@
 
 use axum::body::Body;
 use rollcall_api_types::configurations::{
-    AppliedFolders, Baseline, ChangedKeys, CheckConfiguration, CheckResult, CloneConfigurations,
+    AppliedFolders, Baseline, ChangedKeys, CheckConfiguration, CheckResult, CloneWithDetails,
     CompareWithLabels, Configuration, ConfigurationFilters, ConfigurationVersion, ConfigurationsPage,
-    ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration, GetConfigurationFilters,
-    GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, KeyVersion, LabelledComparison,
-    ListBaselines, ListConfigurationListeners, ListConfigurationVersions, ListKeyVersions, ListenersPage,
-    MergeResult, NamedBaseline, PreviewChangedKeys, PreviewMerge, PreviewTakeOver, PromoteGrayRelease,
-    PublishConfiguration, PublishGrayRelease, Published, RemoveConfiguration, RestoreConfiguration,
-    SearchConfigurations, SetBaselines, TakeOverResult, TransferReport, UnpackConfigurations, UnpackedFile,
-    WithdrawGrayRelease,
+    DetailedTransferReport, ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration,
+    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportWithDetails, KeyVersion,
+    LabelledComparison, ListBaselines, ListConfigurationListeners, ListConfigurationVersions,
+    ListKeyVersions, ListenersPage, MergeResult, NamedBaseline, PreviewChangedKeys, PreviewMerge,
+    PreviewTakeOver, PromoteGrayRelease, PublishConfiguration, PublishGrayRelease, Published,
+    RemoveConfiguration, RestoreConfiguration, SearchConfigurations, SetBaselines, TakeOverResult,
+    UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
 };
-use rollcall_api_types::{ApiError, ErrorCode, Page};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Page};
 use rollcall_app::configs::edit::Editor;
+use rollcall_app::configs::refusal_detail;
 use rollcall_app::configs::request_error::RequestError;
 use rollcall_app::configs::transfer::{self, Transfer};
 use rollcall_app::configs::{Configurations, Refusal, compare, list, listeners, take_over};
 use rollcall_app::request::Sender;
+use rollcall_app::request::error_details::{Because, detail_of};
+use rollcall_app::request::value_rules;
 use rollcall_node::{Subject, Verb};
 
 use crate::http::app::HttpApp;
@@ -49,9 +52,9 @@ pub(super) fn rows() -> Vec<Row> {
         row::<PromoteGrayRelease, _>(Write, |q| configuration(&q.name), promote),
         row::<CompareWithLabels, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
         row::<ExportConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
-        row::<ImportConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
+        row::<ImportWithDetails, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
         row::<UnpackConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), unpack),
-        row::<CloneConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
+        row::<CloneWithDetails, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
             .with_texts(),
         row::<ListBaselines, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), baselines),
         row::<GetBaseline, _>(Read, configuration, baseline),
@@ -185,20 +188,26 @@ async fn export(request: Request<ExportConfigurations>) -> Result<Download, Fail
     })
 }
 
-async fn import(request: Request<ImportConfigurations>) -> Result<TransferReport, Failure> {
+async fn import(request: Request<ImportWithDetails>) -> Result<DetailedTransferReport, Failure> {
     let note = |changed| request.notes.changed(changed);
     let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
-    Ok(transfer.import(request.body).await?)
+    Ok(DetailedTransferReport::new(
+        transfer.import(request.body).await?,
+        detail_of,
+    ))
 }
 
 async fn unpack(request: Request<UnpackConfigurations>) -> Result<UnpackedFile, Failure> {
     Ok(Configurations::unpack(request.app.application(), &request.query.namespace, request.body).await?)
 }
 
-async fn clone(request: Request<CloneConfigurations>) -> Result<TransferReport, Failure> {
+async fn clone(request: Request<CloneWithDetails>) -> Result<DetailedTransferReport, Failure> {
     let note = |changed| request.notes.changed(changed);
     let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
-    Ok(transfer.copy(request.body).await?)
+    Ok(DetailedTransferReport::new(
+        transfer.copy(request.body).await?,
+        detail_of,
+    ))
 }
 
 async fn baselines(request: Request<ListBaselines>) -> Result<Page<NamedBaseline>, Failure> {
@@ -235,25 +244,36 @@ impl From<RequestError> for Failure {
         let refusal = match error {
             RequestError::Api(error) => return error.into(),
             RequestError::Node(error) => return error.into(),
-            RequestError::Unreadable(_) | RequestError::Unwritable(_) => {
-                return Failure::lacking_right(error);
+            RequestError::Unreadable(ref resource) => {
+                let resource = resource.clone();
+                return Failure::lacking_right(error, ErrorDetail::NeedsRead { resource });
+            }
+            RequestError::Unwritable(ref resource) => {
+                let resource = resource.clone();
+                return Failure::lacking_right(error, ErrorDetail::NeedsWrite { resource });
             }
             RequestError::Configuration(refusal) => refusal,
         };
         // The rules name values as the protocols of Nacos do.
-        let too_long = |max| format!("want at most {max} characters");
-        let (field, rule) = match refusal {
-            Refusal::NoText(_) => ("content", "it must not be blank".to_owned()),
-            Refusal::Syntax { .. } => return ApiError::new(ErrorCode::Invalid, refusal).at("content").into(),
-            Refusal::Blank { name: "dataId", .. } => ("name", "it must not be blank".to_owned()),
-            Refusal::TooLong { name: "desc", max } => ("description", too_long(max)),
-            Refusal::TooLong { name: "appName", max } => ("application", too_long(max)),
-            Refusal::TooLong { name: "betaIps", max } => ("ips", too_long(max)),
-            Refusal::TooManyTags(max) => ("tags", format!("want at most {max}")),
-            Refusal::Address(text) => ("ips", format!("{text:?} is no IP address")),
-            Refusal::Tag(_) => ("tag", "want only A-Z a-z 0-9 - _ . :".to_owned()),
+        let error = match refusal {
+            Refusal::NoText(_) => value_rules::blank("content"),
+            Refusal::Syntax { .. } => ApiError::new(ErrorCode::Invalid, &refusal)
+                .because(refusal_detail(&refusal))
+                .at("content"),
+            Refusal::Blank { name: "dataId", .. } => value_rules::blank("name"),
+            Refusal::TooLong { name: "desc", max } => value_rules::too_long("description", max),
+            Refusal::TooLong { name: "appName", max } => value_rules::too_long("application", max),
+            Refusal::TooLong { name: "betaIps", max } => value_rules::too_long("ips", max),
+            Refusal::TooManyTags(max) => value_rules::too_many("tags", max),
+            Refusal::Address(value) => ApiError::invalid("ips", format_args!("{value:?} is no IP address"))
+                .because(ErrorDetail::Address { value }),
+            Refusal::Tag(_) => {
+                let allowed = "A-Z a-z 0-9 - _ . :";
+                ApiError::invalid("tag", format_args!("want only {allowed}"))
+                    .because(ErrorDetail::characters(allowed))
+            }
             other => return other.into(),
         };
-        ApiError::invalid(field, rule).into()
+        error.into()
     }
 }

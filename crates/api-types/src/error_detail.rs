@@ -1,0 +1,295 @@
+//! What is wrong, as a code with arguments. A program reads it in place of the English message, and the console translates it.
+
+#[cfg(test)]
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::error::ApiError;
+
+// The schema keeps the name and the description of `T`, because generated clients make their types from those.
+/// An error, or a result that may have a refusal in it, together with the detail of that refusal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema), schemars(rename = "{T}", description = ""))]
+#[non_exhaustive]
+pub struct Detailed<T> {
+    /// What has the English message.
+    #[serde(flatten)]
+    pub item: T,
+    /// What the English message says, as a code with arguments. Rare mistakes have none, and neither have nodes before 0.8.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detail: Option<ErrorDetail>,
+}
+
+impl<T> Detailed<T> {
+    /// An item with its detail, if it has one.
+    pub fn new(item: T, detail: impl Into<Option<ErrorDetail>>) -> Self {
+        Detailed {
+            item,
+            detail: detail.into(),
+        }
+    }
+}
+
+impl ApiError {
+    /// The same error, with the detail that says what its message says.
+    pub fn with(self, detail: ErrorDetail) -> Detailed<Self> {
+        Detailed::new(self, detail)
+    }
+}
+
+/// What is wrong. A rule for a value is about the `field` of the error. Later versions add codes, so show the message for a code
+/// that you do not know.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(tag = "code", rename_all = "camelCase")]
+#[allow(missing_docs, reason = "each code describes its arguments")]
+#[non_exhaustive]
+pub enum ErrorDetail {
+    /// The value is missing or blank, or the list is empty.
+    Required,
+    /// The value does not have the form or the range of its type.
+    Malformed,
+    /// The value must have a form like that of `example`.
+    Form { example: String },
+    /// The text has more than `max` characters.
+    TooLong { max: usize },
+    /// The text must have `min` to `max` characters.
+    Length { min: usize, max: usize },
+    /// The text must have `min` to `max` bytes.
+    ByteLength { min: usize, max: usize },
+    /// The list has more than `max` items.
+    TooMany { max: usize },
+    /// The number or the duration must be from `min` to `max`.
+    OutOfRange { min: String, max: String },
+    /// The text has a character that is not allowed. `allowed` lists the others, if there is such a list.
+    Characters { allowed: Option<String> },
+    /// The name of a service must have no leading `@`, no `@@`, and no blanks, control characters or Chinese characters.
+    ServiceName,
+    /// The name of a user, a role or a token must have 1 to 128 bytes, without blanks, commas and control characters.
+    AccountName,
+    /// The name of a secret must have 1 to 63 of `a-z`, `0-9` and `-`, and begin with a letter.
+    SecretName,
+    /// The text must be one line without control characters.
+    OneLine,
+    /// An item of the list is blank, or has a comma.
+    ListItem,
+    /// `value` is no valid address.
+    Address { value: String },
+    /// The request is above the `limit` with this name, which allows `max`.
+    AboveLimit { limit: String, max: usize },
+    /// The content has a mistake in `line`. `finding` is in English, as in the check of a content.
+    Content { line: usize, finding: String },
+
+    /// The caller has shown no credentials.
+    SignInRequired,
+    /// The name or the password is wrong.
+    WrongLogin,
+    /// The present password is wrong.
+    WrongPassword,
+    /// Too many wrong passwords have come from this address.
+    LoginDelayed,
+    /// The token or the session is not one of this cluster.
+    TokenInvalid,
+    /// The token or the session has expired.
+    TokenExpired,
+    /// The token or the session is revoked.
+    TokenRevoked,
+    /// The token is not valid from this address.
+    TokenNetwork,
+    /// The user or the token is locked, ended or removed.
+    AccountClosed,
+    /// The caller lacks `role`.
+    NeedsRole { role: String },
+    /// The caller may not read `resource`.
+    NeedsRead { resource: String },
+    /// The caller may not write `resource`.
+    NeedsWrite { resource: String },
+    /// The caller may not write this item of an import or a copy.
+    NotWritable,
+    /// The call needs the token of an administrator, or that in the file `operator.token`.
+    NeedsOperatorToken,
+    /// No administrator would be left.
+    LastAdministrator,
+
+    /// There is no `kind` of thing with this `name`.
+    Missing { kind: ItemKind, name: String },
+    /// A `kind` of thing with this `name` exists already.
+    Exists { kind: ItemKind, name: String },
+    /// Somebody has published the configuration `name` since the caller read it.
+    PublishedMeanwhile { name: String },
+    /// The default namespace cannot be changed or removed.
+    DefaultNamespace,
+    /// The namespace still has so many `services` and `configurations`.
+    NamespaceInUse { services: usize, configurations: usize },
+    /// The namespace still has prompts or skills.
+    NamespaceHasArtifacts,
+    /// The namespace still has so many `versions` of secrets.
+    NamespaceHasSecrets { versions: usize },
+    /// The fallback `rule` names the namespace.
+    NamespaceInFallback { rule: String },
+    /// The service still has instances.
+    ServiceHasInstances,
+    /// The service takes only ephemeral instances.
+    OnlyEphemeral,
+    /// A running program registers the instance at `address`, here or at Nacos.
+    InstanceRegistered { address: String },
+    /// No other member would take the clients of a drained one.
+    NoOtherMember,
+    /// The store has no leader, or has not answered in time.
+    NoLeader,
+    /// A gray release needs either IP addresses or a tag.
+    GrayAudience,
+    /// Two copies would have the same `name`.
+    SameCopyName { name: String },
+    /// A zip file whose configurations become proposals may have `max` of them, with so many `bytes` together.
+    TooMuchToPropose { max: usize, bytes: usize },
+
+    /// The `rule` asks for a review of this change.
+    NeedsReview { rule: String },
+    /// The `rule` asks for a rollout.
+    NeedsRollout { rule: String },
+    /// The `rule` asks for a rollout, but nobody listens, so a plain publication passes.
+    NeedsPublication { rule: String },
+    /// The `rule` asks for a rollout unless nobody listens, and not all members can say who listens.
+    ListenersUnknown { rule: String },
+    /// The `rule` asks for a review or a rollout, and a bridge allows neither.
+    RuleDuringBridge { rule: String },
+    /// The `rule` asks for a review or a rollout, and an encrypted content can have neither.
+    RuleForEncrypted { rule: String },
+    /// The plan is less careful than that of the `rule`. `lack` says in English what it must have.
+    PlanTooLax { rule: String, lack: String },
+    /// The `rule` lets nobody skip steps of the rollout.
+    NeedsAllSteps { rule: String },
+    /// The `rule` lets only a second user skip approved steps.
+    NeedsSecondUser { rule: String },
+    /// The approver is the author of the proposal, counts as the same person, or is no user.
+    NeedsOtherApprover,
+    /// Reviews need logins.
+    ReviewNeedsLogins,
+    /// A rule must ask for a review, a rollout, or both.
+    EmptyRule,
+
+    /// The configuration has a rollout already.
+    HasRollout,
+    /// The configuration has a gray release.
+    HasGrayRelease,
+    /// The configuration has this content already.
+    SameContent,
+    /// Nobody listens to the configuration, so no step could be watched.
+    NoListeners,
+    /// All `listeners` poll from one `address`, and cannot be told apart.
+    SharedAddress { listeners: usize, address: String },
+    /// The first step would reach all `listeners`.
+    LargeFirstStep { listeners: usize },
+    /// No listener responds with 200 at the health `path`.
+    HealthPathFails { path: String },
+    /// A health port needs a health path.
+    PortWithoutPath,
+    /// The check URL does not respond with 200.
+    CheckUrlFails,
+    /// Steps must rise, with counts before shares, but `step` comes `after` a larger one.
+    StepOrder { step: String, after: String },
+
+    /// The node has no `encryption_keys_file`.
+    NoEncryptionKeys,
+    /// The `member` lacks the encryption `key` with this id.
+    MemberLacksKey { member: String, key: String },
+    /// The value has `${` or a control character, so it must be given as it shall stand in the content.
+    NeedsVerbatim,
+    /// All secrets together may have `max` bytes.
+    SecretsFull { max: usize },
+    /// The configuration `name` already has text like a reference to a secret.
+    HasReference { name: String },
+    /// Secrets and a bridge exclude each other.
+    SecretsAndBridge,
+
+    /// A code of a later version.
+    #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
+    Other,
+}
+
+impl ErrorDetail {
+    /// [`ErrorDetail::Form`].
+    pub fn form(example: &str) -> Self {
+        ErrorDetail::Form {
+            example: example.to_owned(),
+        }
+    }
+
+    /// [`ErrorDetail::OutOfRange`].
+    pub fn out_of_range(min: impl ToString, max: impl ToString) -> Self {
+        ErrorDetail::OutOfRange {
+            min: min.to_string(),
+            max: max.to_string(),
+        }
+    }
+
+    /// [`ErrorDetail::Characters`], with the list of those that are allowed.
+    pub fn characters(allowed: &str) -> Self {
+        ErrorDetail::Characters {
+            allowed: Some(allowed.to_owned()),
+        }
+    }
+}
+
+/// What is missing, or exists already.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+#[allow(missing_docs, reason = "the names say it all")]
+#[non_exhaustive]
+pub enum ItemKind {
+    Namespace,
+    Service,
+    Configuration,
+    User,
+    Token,
+    Permission,
+    GroupRole,
+    Webhook,
+    /// A kind of a later version.
+    #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
+    Other,
+}
+
+impl ItemKind {
+    /// [`ErrorDetail::Missing`].
+    pub fn missing(self, name: impl ToString) -> ErrorDetail {
+        ErrorDetail::Missing {
+            kind: self,
+            name: name.to_string(),
+        }
+    }
+
+    /// [`ErrorDetail::Exists`].
+    pub fn exists(self, name: impl ToString) -> ErrorDetail {
+        ErrorDetail::Exists {
+            kind: self,
+            name: name.to_string(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_reader_takes_the_errors_of_earlier_and_later_versions() {
+        let detail_in = |detail| {
+            let body = json!({"code": "invalid", "message": "m", "detail": detail});
+            serde_json::from_value::<Detailed<ApiError>>(body).unwrap().detail
+        };
+        assert_eq!(detail_in(json!(null)), None);
+        assert_eq!(
+            detail_in(json!({"code": "new", "n": 1})),
+            Some(ErrorDetail::Other)
+        );
+        let known = json!({"code": "tooLong", "max": 3});
+        assert_eq!(detail_in(known), Some(ErrorDetail::TooLong { max: 3 }));
+    }
+}

@@ -1,0 +1,72 @@
+//! The details of the refusals of configurations and secrets.
+
+use rollcall_api_types::ErrorDetail;
+use rollcall_consensus::parts::configurations::hex;
+use rollcall_consensus::parts::configurations::rules::Requirement;
+use rollcall_domain::configs::refusal::Refusal;
+use rollcall_domain::configs::rule_refusal::{Demand, Hindrance, Listeners, RuleRefusal};
+use rollcall_domain::secrets::SecretError;
+
+use crate::request::value_rules::limit_detail;
+
+/// The detail of a refusal that is about the whole change. One that is about a single field gets its detail with that field.
+pub fn refusal_detail(refusal: &Refusal) -> Option<ErrorDetail> {
+    match refusal {
+        Refusal::Syntax { reason, .. } => Some(ErrorDetail::Content {
+            line: reason.place().0,
+            finding: reason.cause().to_owned(),
+        }),
+        Refusal::AboveLimit(above) => Some(limit_detail(*above)),
+        Refusal::Rule(refusal) => Some(of_rule(refusal)),
+        Refusal::RollingOut => Some(ErrorDetail::HasRollout),
+        Refusal::Secret(error) => of_secret(error),
+        _ => None,
+    }
+}
+
+/// Names the same way out as the message of the refusal.
+fn of_rule(refusal: &RuleRefusal) -> ErrorDetail {
+    let rule = refusal.pattern.to_string();
+    let requirement = match &refusal.demand {
+        Demand::Edit(requirement) => *requirement,
+        Demand::Plan(lack) => {
+            let lack = lack.to_string();
+            return ErrorDetail::PlanTooLax { rule, lack };
+        }
+        Demand::AllSteps => return ErrorDetail::NeedsAllSteps { rule },
+        Demand::SecondUser => return ErrorDetail::NeedsSecondUser { rule },
+    };
+    match (&refusal.hindrance, requirement, &refusal.listeners) {
+        (Some(Hindrance::Bridge), ..) => ErrorDetail::RuleDuringBridge { rule },
+        (_, Requirement::ReviewOfRemoval, _) | (None, Requirement::Review, _) => {
+            ErrorDetail::NeedsReview { rule }
+        }
+        (Some(Hindrance::Encryption), ..) => ErrorDetail::RuleForEncrypted { rule },
+        (None, Requirement::Rollout, Listeners::Present) => ErrorDetail::NeedsRollout { rule },
+        (None, Requirement::Rollout, Listeners::Absent) => ErrorDetail::NeedsPublication { rule },
+        (None, Requirement::Rollout, Listeners::Unknown(_)) => ErrorDetail::ListenersUnknown { rule },
+    }
+}
+
+fn of_secret(error: &SecretError) -> Option<ErrorDetail> {
+    Some(match error {
+        SecretError::Reference { line, fault, .. } => ErrorDetail::Content {
+            line: *line,
+            finding: fault.to_string(),
+        },
+        SecretError::Name => ErrorDetail::SecretName,
+        SecretError::Size(max) => ErrorDetail::ByteLength { min: 1, max: *max },
+        SecretError::NeedsVerbatim(_) => ErrorDetail::NeedsVerbatim,
+        SecretError::HasReference(name) => ErrorDetail::HasReference {
+            name: name.to_string(),
+        },
+        SecretError::TooLarge(max) => ErrorDetail::SecretsFull { max: *max },
+        SecretError::Bridge => ErrorDetail::SecretsAndBridge,
+        SecretError::NoKeys => ErrorDetail::NoEncryptionKeys,
+        SecretError::MissingKey(member, key) => ErrorDetail::MemberLacksKey {
+            member: member.to_string(),
+            key: hex(key).to_string(),
+        },
+        _ => return None,
+    })
+}
