@@ -318,12 +318,12 @@ test_package() {
   python3 cluster-tests/deploy/package.py "$system" "$1"
 }
 
-# The compose cluster and one test in a browser, without an optimised build.
+# The compose cluster, one test in a browser, and the Chinese for the refusals of a node, without an optimised build.
 tier_smoke() {
   needs_root
   with_program
   in_docker "$ROLLCALL_BIN" - compose
-  step scripts/console-test.sh -g 'task 9:'
+  step scripts/console-test.sh -g 'task 9:|in Chinese$'
 }
 
 tier_deploy() {

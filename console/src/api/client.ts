@@ -51,12 +51,14 @@ export class ApiError extends Error {
   readonly status: number;
   readonly code: Schema['ErrorCode'] | Unanswered;
   readonly field: string | undefined;
+  readonly detail: Schema['ErrorDetail'] | undefined;
 
-  constructor(status: number, body: { code: ApiError['code']; message?: string; field?: string | null }) {
+  constructor(status: number, body: Partial<Omit<Schema['ApiError'], 'code'>> & { code: ApiError['code'] }) {
     super(body.message ?? body.code);
     this.status = status;
     this.code = body.code;
     this.field = body.field ?? undefined;
+    this.detail = body.detail ?? undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 // What went wrong, in the language of the user.
 import { ApiError } from '@/api/client';
+import { refusalText } from '@/i18n/error-details';
 import { defineMessages, language, useMessages } from '@/i18n/messages';
-import { translated } from '@/i18n/node-texts';
 
 const codeMessages = defineMessages<Record<ApiError['code'], string>>({
   en: {
@@ -48,6 +48,6 @@ export function useErrorText(): (error: unknown) => string {
   return (error) => {
     if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
     if (error.status === 0) return t[error.code];
-    return translated(error.message, chosen) ?? `${t[error.code] ?? t.internal}\n${error.message}`;
+    return refusalText(error, chosen) ?? `${t[error.code] ?? t.internal}\n${error.message}`;
   };
 }

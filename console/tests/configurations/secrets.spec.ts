@@ -1,11 +1,9 @@
 // The panel of secrets in the editor. Keys change what a node shows, so these tests have a node of their own.
-import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import type { Page } from '@playwright/test';
 import type { Schema } from '../../src/api/client';
-import { Cluster, WITH_LOGINS } from '../harness/cluster';
-import { test as base, expect } from '../harness/fixtures';
+import { expect } from '../harness/fixtures';
 import { rowsOf, sideLink } from '../harness/locators';
+import { test, writeNewKey } from '../harness/with-keys';
 import { expectOnlyText, hostile } from '../hostile';
 import { button, Configurations, dialog, editor, ORDERS, ORDERS_PATH, retype, tab } from './support';
 
@@ -13,18 +11,6 @@ const VALUE = 'canary-4f1c9e';
 const contentWith = (password: string) => `db:\n  password: "${password}"\n  pool: 8\n`;
 const reference = (version: string) => `\${rollcall.secret.${version}}`;
 const panel = (page: Page, name = 'Secrets') => page.getByRole('region', { name });
-const writeNewKey = (file: string) => writeFileSync(file, randomBytes(32).toString('base64'));
-
-const test = base.extend<{ keyFile: string }>({
-  // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the needed fixtures from this pattern
-  keyFile: ({}, use, info) => use(info.outputPath('keys')),
-  cluster: async ({ keyFile }, use) => {
-    writeNewKey(keyFile);
-    const cluster = await Cluster.start(1, [...WITH_LOGINS, '--encryption-keys-file', keyFile]);
-    await use(cluster);
-    await cluster.remove();
-  },
-});
 
 test('a password becomes a secret, which an application gets once it has the permission', async ({
   user,

@@ -80,12 +80,12 @@ export class Cluster {
     return token;
   }
 
-  /** Calls the native API, and fails unless it succeeds. */
-  async api<T = unknown>(method: string, path: string, request: ApiRequest = {}): Promise<T> {
+  /** Calls the native API. */
+  request(method: string, path: string, request: ApiRequest = {}): Promise<Response> {
     const node = this.node(request.node ?? this.nodes.findIndex((candidate) => candidate.isRunning));
     const query = new URLSearchParams(Object.entries(request.query ?? {}).map(([key, value]) => [key, String(value)]));
     const token = request.token ?? this.token ?? node.operatorToken();
-    const response = await fetch(`${node.origin}/rollcall/v1/${path}?${query}`, {
+    return fetch(`${node.origin}/rollcall/v1/${path}?${query}`, {
       method,
       headers: {
         ...(token && { Authorization: `Bearer ${token}` }),
@@ -93,6 +93,11 @@ export class Cluster {
       },
       body: request.body === undefined ? undefined : JSON.stringify(request.body),
     });
+  }
+
+  /** Calls the native API, and fails unless it succeeds. */
+  async api<T = unknown>(method: string, path: string, request: ApiRequest = {}): Promise<T> {
+    const response = await this.request(method, path, request);
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
     return JSON.parse(text || 'null');

@@ -7,8 +7,8 @@ import { Reach } from '@/features/configuration/review/Reach';
 import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
 import { ProposalField, RuleFields } from '@/features/configuration/review/RuleFields';
 import { proposalMessages } from '@/features/proposals/messages';
+import { refusalText } from '@/i18n/error-details';
 import { formatNumber, language, useMessages } from '@/i18n/messages';
-import { translated } from '@/i18n/node-texts';
 import { visible } from '@/text/visible';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { StateBadge, type Tone } from '@/ui/Badge';
@@ -160,7 +160,9 @@ function ReportView({
                     {detail?.(row)}
                     {row.reason && (
                       <p className="field-error">
-                        <SafeText limit={500}>{translated(row.reason, chosen) ?? row.reason}</SafeText>
+                        <SafeText limit={500}>
+                          {refusalText({ message: row.reason, detail: row.detail }, chosen) ?? row.reason}
+                        </SafeText>
                       </p>
                     )}
                   </>

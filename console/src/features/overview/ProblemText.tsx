@@ -7,14 +7,15 @@ import { QualifiedName } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { overviewMessages } from './messages';
 
-export function keyOf({ kind, subject, node, message }: Schema['Problem']): string {
-  return JSON.stringify([kind, subject, node, message]);
+export function keyOf({ kind, code, subject, node, message }: Schema['Problem']): string {
+  return JSON.stringify([kind, code, subject, node, message]);
 }
 
 export function ProblemText({ problem }: { problem: Schema['Problem'] }): ReactElement {
   const t = useMessages(overviewMessages);
-  if (problem.kind === 'readBySites' && problem.until)
+  if (problem.code === 'namespaceDrained' && problem.until)
     return <DrainNote namespace={problem.message ?? ''} until={problem.until} />;
+  const finding = problem.code === 'clusterSecretWellKnown' ? t.wellKnownSecret : t.kinds[problem.kind];
   return (
     <>
       <strong>
@@ -26,7 +27,7 @@ export function ProblemText({ problem }: { problem: Schema['Problem'] }): ReactE
       </strong>{' '}
       {problem.detail
         ? t.details[problem.detail]
-        : (problem.unregistered ? t.unregistered : t.kinds[problem.kind])(problem.count ?? 0)}
+        : (problem.unregistered ? t.unregistered : finding)(problem.count ?? 0)}
       {problem.message && <SafeText>{` (${problem.message})`}</SafeText>}
     </>
   );

@@ -76,8 +76,7 @@ export const overviewMessages = defineMessages({
       memoryHigh: () => 'uses more than 70 % of memory_limit, and refuses new clients at 75 %',
       memberListsDiffer: () => 'has another member list than a peer, or cannot use the newest one',
       loginsDiffer: () => 'serves everybody, while other nodes ask for a login. Set “auth” alike',
-      peerPortOpen: () =>
-        'accepts members without a cluster secret, or with a well-known one. Set “cluster_secret_file”',
+      peerPortOpen: () => 'accepts members without a cluster secret. Set “cluster_secret_file”',
       pushesOff: () => 'The switch “pushEnabled” is off, so subscribers learn of changes late',
       limitReached: () => 'has just refused calls above a limit',
       limitNear: () => 'has used 80 % or more of a limit. “rollcall status” names it',
@@ -98,6 +97,7 @@ export const overviewMessages = defineMessages({
     dismissTitle: 'Dismiss the problem',
     dismissHint: (name: string) => `${name} leaves this list for everybody, until it loses its last instance again.`,
     dismissed: 'Dismissed',
+    wellKnownSecret: () => 'has a well-known sample as its cluster secret, so anybody can join. Change the secret',
     unregistered: (count: number) => `is not registered, but has ${plural(count, 'subscriber')}`,
     counts: {
       services: 'Services',
@@ -202,7 +202,7 @@ export const overviewMessages = defineMessages({
       memoryHigh: () => '的内存已超过 memory_limit 的 70%，达到 75% 时将拒绝新客户端',
       memberListsDiffer: () => '的成员列表与其他节点不同，或无法使用最新的列表',
       loginsDiffer: () => '未开启鉴权，而其他节点已开启。请统一设置“auth”',
-      peerPortOpen: () => '接受没有集群密钥或使用公开示例密钥的成员。请设置“cluster_secret_file”',
+      peerPortOpen: () => '接受没有集群密钥的成员。请设置“cluster_secret_file”',
       pushesOff: () => '开关“pushEnabled”已关闭，订阅者无法及时获知变更',
       limitReached: () => '刚刚拒绝了超出限制的调用',
       limitNear: () => '的某项限制已使用 80% 以上。“rollcall status”会给出其名称',
@@ -223,6 +223,7 @@ export const overviewMessages = defineMessages({
     dismissTitle: '忽略此问题',
     dismissHint: (name) => `${name} 将从所有人的列表中移除，直到它再次失去最后一个实例。`,
     dismissed: '已忽略',
+    wellKnownSecret: () => '的集群密钥是公开的示例值，任何人都能加入集群。请更换密钥',
     unregistered: (count) => `未注册，但有 ${formatNumber(count)} 个订阅者`,
     counts: {
       services: '服务',

@@ -2,8 +2,8 @@
 import { HeartPulse } from 'lucide-react';
 import { hasStatus, type Schema } from '@/api/client';
 import type { Preview } from '@/api/preview';
+import { refusalText } from '@/i18n/error-details';
 import { formatNumber, language, useMessages } from '@/i18n/messages';
-import { translated } from '@/i18n/node-texts';
 import { StateBadge } from '@/ui/Badge';
 import { Checkbox, TextField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
@@ -53,7 +53,7 @@ export function PlanPreview({ preview: { data, error, retry } }: { preview: Prev
   const t = useMessages(rolloutMessages);
   if (!data) return <ErrorNotice error={error} onRetry={hasStatus(error, 400) ? undefined : retry} />;
   const isManual = data.applications.some((application) => application.waitsForPerson);
-  const { obstacle } = data;
+  const { obstacle, detail } = data;
   const parts = [
     t.preview(data.listeners, data.withSignal),
     [...new Set(data.steps.map(formatNumber)), t.everybody].join(' → '),
@@ -69,7 +69,7 @@ export function PlanPreview({ preview: { data, error, retry } }: { preview: Prev
       </p>
       {obstacle && (
         <Banner tone="warning">
-          <SafeText>{translated(obstacle, language.get()) ?? obstacle}</SafeText>
+          <SafeText>{refusalText({ message: obstacle, detail }, language.get()) ?? obstacle}</SafeText>
         </Banner>
       )}
       <PlannedApplications preview={data} />

@@ -1,0 +1,99 @@
+// Each pattern of `node-texts.ts` matches what a real node finds in a content, so a reworded finding fails here.
+import type { Schema } from '../../src/api/client';
+import { PATTERNS, translated } from '../../src/i18n/node-texts';
+import { Configurations } from '../configurations/support';
+import { Cluster } from '../harness/cluster';
+import { expect } from '../harness/fixtures';
+import { test, writeNewKey } from '../harness/with-keys';
+
+const reference = (version: string) => `\${rollcall.secret.${version}}`;
+
+/** A type, and a content with a mistake or a warning. `db.2` needs escaping, `raw.1` is verbatim, and `old.1` is destroyed. */
+const CONTENTS: [string, string][] = [
+  ['yaml', 'a:\n\tb: 1'],
+  ['yaml', 'a:\n\u3000b: 1'],
+  ['yaml', 'a:\n    b: 1\n  c: 2'],
+  ['yaml', 'a: b: c'],
+  ['yaml', 'a: 1\nb\nc: 2'],
+  ['yaml', 'a: @b@'],
+  ['yaml', 'a: 1\na: 2'],
+  ['yaml', 'a: "b'],
+  ['yaml', 'a: [b'],
+  ['yaml', 'a: [b,\nc: }'],
+  ['yaml', 'a:\n  - b\n  c: 1'],
+  ['yaml', 'a: "b\nc: 1'],
+  ['json', '{"a": 1 // b\n}'],
+  ['json', '{"a": 1,}'],
+  ['json', '[1'],
+  ['json', '{a: 1}'],
+  ['json', '{"a": }'],
+  ['json', '[1 2]'],
+  ['json', '{} 1'],
+  ['json', '{"a": tru\n}'],
+  ['yaml', 'a:\n  b: [c,\nd]'],
+  ['yaml', 'a: |\n    b\n  c'],
+  ['yaml', `a: ${reference('db.2')}\nb: [`],
+  ['properties', `a=${reference('db.2')}\nb=\\uZZ`],
+  ['xml', `<a>${reference('db.2')}</b>`],
+  ['xml', '<a>'],
+  ['xml', '<a b="c'],
+  ['properties', '\ufeffa=1'],
+  ['yaml', `a: ${reference('typo.1')}`],
+  ['yaml', `a: ${reference('old.1')}`],
+  ['yaml', `a: ${reference('db')}`],
+  ['yaml', `a: ${reference('db.1')}`],
+  ['yaml', 'a: $rollcall.secret.db.2'],
+  ['text', `a: ${reference('db.2')}`],
+  ['yaml', `${reference('db.2')}: a`],
+  ['yaml', `a: ${reference('db.2')}${reference('db.2')}`],
+  ['yaml', `a: ${reference('db.2')}-${reference('raw.1')}`],
+];
+
+/** These need a value that 0.4.0 has stored, or a silent member that still counts as one. */
+const NOT_PROVOKED = [/does not answer/, /as in 0\.4\.0/];
+
+async function findings(cluster: Cluster, namespace: string, type: string, content: string): Promise<string[]> {
+  const request = { query: { namespace, name: 'orders' }, body: { type, content } };
+  const result = await cluster.api<Schema['CheckResult']>('POST', 'configuration/check', request);
+  return [result.error?.message, result.warning?.message, ...(result.deliveryWarnings ?? [])].flatMap((it) => it ?? []);
+}
+
+/** The patterns that translate a message and its parts. */
+function patternsOf(message: string): RegExp[] {
+  const [pattern] = PATTERNS.find(([candidate]) => candidate.test(message)) ?? [];
+  return pattern ? [pattern, ...(pattern.exec(message) ?? []).slice(1).flatMap(patternsOf)] : [];
+}
+
+test('the findings in a content are in Chinese', async ({ cluster, namespace, keyFile, connect }) => {
+  await new Configurations(cluster, namespace).publish('a: 1', 'orders', { type: 'yaml' });
+  const query = { namespace, name: 'orders' };
+  for (const [secret, value, verbatim] of [
+    ['db', 'a', false],
+    ['db', '{a: b', false],
+    ['raw', 'a: b', true],
+    ['old', 'a', false],
+  ] as const) {
+    await cluster.api('POST', 'secret', { query: { ...query, secret }, body: { value, verbatim } });
+  }
+  await cluster.api('DELETE', 'secret', { query: { ...query, secret: 'old', version: 1 } });
+  await (await connect()).listen('orders');
+
+  const found: string[] = [];
+  for (const [type, content] of CONTENTS) {
+    const own = await findings(cluster, namespace, type, content);
+    expect.soft(own, content).not.toEqual([]);
+    found.push(...own);
+  }
+  const usual = `a: ${reference('db.2')}`;
+  const withoutKeys = await Cluster.start(1, []);
+  found.push(...(await findings(withoutKeys, namespace, 'yaml', usual).finally(() => withoutKeys.remove())));
+  await cluster.node(0).stop();
+  writeNewKey(keyFile);
+  await cluster.startAll();
+  found.push(...(await findings(cluster, namespace, 'yaml', usual)));
+
+  expect.soft(found.filter((message) => !translated(message, 'zh'))).toEqual([]);
+  const used = new Set(found.flatMap(patternsOf));
+  const unused = PATTERNS.map(([pattern]) => pattern).filter((pattern) => !used.has(pattern));
+  expect(unused.map(String)).toEqual(NOT_PROVOKED.map((words) => expect.stringMatching(words)));
+});
