@@ -41,6 +41,10 @@ const OF_ADMINISTRATORS: Mistake[] = [
   ['POST instance?name=a', { port: 1 }, 'IP 地址：不能为空'],
   ['DELETE instance?name=a&ip=127.0.0.1&port=http', undefined, '端口：格式有误，或超出了取值范围'],
   ['PATCH instances?ip=127.0.0.1', { action: 'disable', reason: 'a\nb' }, '原因：只能有一行，且不含控制字符'],
+  ['PATCH instances?ip=127.0.0.1', { action: 'disable', reason: LONG }, '原因：超出了限制 reason_bytes，最多为 256 字节'],
+  ['PATCH instances?ip=127.0.0.1', { action: 'metadata', metadata: { b: LONG.repeat(3) } }, '元数据的所有键和值合计最多 1024 个字符'],
+  ['PUT switch?name=pushEnabled', { value: 'flase' }, '值：格式有误，示例：true, false'],
+  ['PUT switch?name=clientBeatInterval', { value: '5' }, '值：应在 100 到 14999 之间'],
   ['PUT guard?namespace=shop', { keepFor: '5m' }, '保留时长：应在 0 到 1m 之间'],
 
   ['PUT configuration?name=my orders.yaml', NEW, '名称：含有不允许的字符，只能使用 A-Z a-z 0-9 - _ . :'],
@@ -50,6 +54,9 @@ const OF_ADMINISTRATORS: Mistake[] = [
   ['PUT configuration?name=a.yaml', { ...NEW, tags: ['a,b'] }, '标签：每一项都不能为空，也不能含有逗号'],
   ['PUT configuration?name=a.yaml', { ...NEW, tags: [...'abcdef'] }, '标签：最多 5 项'],
   ['PUT configuration?name=orders.yaml', NEW, `${PUBLISHED} 已被他人发布了新版本`],
+  ['PUT configuration?name=cipher-a', NEW, '该配置已加密，只有持有密钥的客户端才能发布内容'],
+  ['POST configurations/import', NEW, '该文件不是 zip 文件，或已不完整'],
+  ['DELETE proposal?name=orders.yaml&id=1', undefined, '该变更申请已关闭或已被替换，详情见配置的事件'],
   ['GET configuration?name=typo', undefined, '配置 public/DEFAULT_GROUP/typo 不存在'],
   ['PUT configuration/gray?name=orders.yaml', { ...NEW, ips: ['127.0.0'] }, 'IP 地址：“127.0.0”不是有效的地址'],
   ['PUT configuration/gray?name=orders.yaml', NEW, '灰度发布须指定 IP 地址或标签，且只能指定其一'],
@@ -65,6 +72,7 @@ const OF_ADMINISTRATORS: Mistake[] = [
   ['POST rollout/preview?name=orders.yaml', { wait: '2d' }, '观察时长：应在 1s 到 1d 之间'],
   ['POST rollout/preview?name=orders.yaml', { healthPath: 'health' }, '健康检查路径：格式有误，示例：/actuator/health'],
   ['POST rollout/preview?name=orders.yaml', { healthPort: 81 }, '健康检查端口须与健康检查路径一起设置'],
+  ['POST rollout/preview?name=orders.yaml', { checkUrl: 'http://a:b@127.0.0.1/' }, '检查 URL：应为 http 或 https 的 URL，最多 1024 字节，且不含用户名和密码'],
   ['POST rollout?name=new.yaml', NEW, NO_LISTENERS],
 
   ['POST user?name=nacos', { password: 'long enough' }, '用户 nacos 已存在'],
@@ -98,7 +106,10 @@ function send(cluster: Cluster, call: string, body?: object, token?: string): Pr
 async function prepare(cluster: Cluster): Promise<string> {
   await new Configurations(cluster, 'public').publish(YAML);
   await cluster.api('POST', 'namespace', { query: { namespace: 'shop' }, body: {} });
-  await cluster.api('POST', 'instance', { query: { namespace: 'shop', name: 'stock' }, body: INSTANCE });
+  await cluster.api('POST', 'instance', {
+    query: { namespace: 'shop', name: 'stock' },
+    body: { ...INSTANCE, metadata: { a: LONG } },
+  });
   await cluster.api('PUT', 'rule', { query: { pattern: 'public:REVIEWED:config/*' }, body: { review: true } });
   await cluster.api('POST', 'permission', { query: { role: 'reader', resource: 'public:*:*', action: 'r' } });
   const request = { query: { name: 'reader' }, body: { roles: ['reader'] } };
@@ -128,10 +139,11 @@ test('the refusals within a preview and a copy are in Chinese', async ({ cluster
   const preview = await cluster.api<Schema['RolloutPreview']>('POST', 'rollout/check', request);
   expect(refusalText({ message: '', detail: preview.detail }, 'zh')).toBe(NO_LISTENERS);
 
-  const items = ['REVIEWED', 'FREE'].map((group) => ({ from: { name: ORDERS }, group }));
+  const items = ['REVIEWED', 'my group', 'FREE'].map((group) => ({ from: { name: ORDERS }, group }));
   const report = await cluster.api<Schema['TransferReport']>('POST', 'configurations/clone', { body: { items } });
   expect(report.items.map(({ detail }) => refusalText({ message: '', detail }, 'zh'))).toEqual([
     `规则 public:REVIEWED:config/* 要求此变更经过审批。请提交变更申请。${OVERRIDE}`,
+    '含有不允许的字符，只能使用 A-Z a-z 0-9 - _ . :',
     undefined,
   ]);
 });

@@ -17,7 +17,7 @@ pub struct Detailed<T> {
     pub item: T,
     /// What the English message says, as a code with arguments. Rare mistakes have none, and neither have nodes before 0.8.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub detail: Option<ErrorDetail>,
+    pub detail: Option<Box<ErrorDetail>>,
 }
 
 impl<T> Detailed<T> {
@@ -25,7 +25,7 @@ impl<T> Detailed<T> {
     pub fn new(item: T, detail: impl Into<Option<ErrorDetail>>) -> Self {
         Detailed {
             item,
-            detail: detail.into(),
+            detail: detail.into().map(Box::new),
         }
     }
 }
@@ -75,8 +75,12 @@ pub enum ErrorDetail {
     ListItem,
     /// `value` is no valid address.
     Address { value: String },
-    /// The request is above the `limit` with this name, which allows `max`.
-    AboveLimit { limit: String, max: usize },
+    /// The request is above the `limit` with this name, which allows `max` of its `unit`, such as `bytes`.
+    AboveLimit { limit: String, max: usize, unit: String },
+    /// All keys and values of the metadata together have more than `max` characters.
+    MetadataTooLong { max: usize },
+    /// The URL must be one of HTTP or HTTPS, of at most 1,024 bytes, and without user and password.
+    PlainUrl,
     /// The content has a mistake in `line`. `finding` is in English, as in the check of a content.
     Content { line: usize, finding: String },
 
@@ -139,6 +143,14 @@ pub enum ErrorDetail {
     NoLeader,
     /// A gray release needs either IP addresses or a tag.
     GrayAudience,
+    /// The content of an item of an import or a copy is blank.
+    BlankContent,
+    /// The configuration is encrypted, so only a client with the key can publish a content.
+    Encrypted,
+    /// The file is no zip file, or its end is missing.
+    NoZip,
+    /// The zip file has no configuration.
+    EmptyZip,
     /// Two copies would have the same `name`.
     SameCopyName { name: String },
     /// A zip file whose configurations become proposals may have `max` of them, with so many `bytes` together.
@@ -164,6 +176,10 @@ pub enum ErrorDetail {
     NeedsSecondUser { rule: String },
     /// The approver is the author of the proposal, counts as the same person, or is no user.
     NeedsOtherApprover,
+    /// An author may have `max` open proposals, and a cluster `total`.
+    TooManyProposals { max: usize, total: usize },
+    /// The proposal is closed or replaced, or has never existed.
+    ProposalClosed,
     /// Reviews need logins.
     ReviewNeedsLogins,
     /// A rule must ask for a review, a rollout, or both.
@@ -196,6 +212,8 @@ pub enum ErrorDetail {
     MemberLacksKey { member: String, key: String },
     /// The value has `${` or a control character, so it must be given as it shall stand in the content.
     NeedsVerbatim,
+    /// The value of a secret must have 1 to `max` bytes.
+    SecretSize { max: usize },
     /// All secrets together may have `max` bytes.
     SecretsFull { max: usize },
     /// The configuration `name` already has text like a reference to a secret.
@@ -242,7 +260,12 @@ impl ErrorDetail {
 pub enum ItemKind {
     Namespace,
     Service,
+    Instance,
+    Override,
     Configuration,
+    Version,
+    GrayRelease,
+    Rollout,
     User,
     Token,
     Permission,
@@ -282,7 +305,10 @@ mod tests {
     fn a_reader_takes_the_errors_of_earlier_and_later_versions() {
         let detail_in = |detail| {
             let body = json!({"code": "invalid", "message": "m", "detail": detail});
-            serde_json::from_value::<Detailed<ApiError>>(body).unwrap().detail
+            serde_json::from_value::<Detailed<ApiError>>(body)
+                .unwrap()
+                .detail
+                .map(|it| *it)
         };
         assert_eq!(detail_in(json!(null)), None);
         assert_eq!(

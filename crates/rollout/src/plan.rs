@@ -161,7 +161,7 @@ impl Plan {
             (
                 "checkUrl",
                 "want an http or https URL of at most 1,024 bytes, without user and password",
-                ErrorDetail::form("https://example.org/check"),
+                ErrorDetail::PlainUrl,
             )
         } else {
             return Ok(plan);

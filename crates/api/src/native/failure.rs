@@ -6,7 +6,7 @@ use http::{HeaderValue, Response, StatusCode};
 use rollcall_api_types::{ApiError, Detailed, ErrorCode, ErrorDetail, ItemKind};
 use rollcall_app::configs::refusal_detail;
 use rollcall_app::request::error_details::{Because, detail_of};
-use rollcall_app::request::value_rules::{self, limit_detail};
+use rollcall_app::request::value_rules::{limit_detail, violation_detail};
 use rollcall_app::store::write_failure;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::Key;
@@ -27,7 +27,7 @@ pub struct Failure {
     /// The body of the response.
     pub error: ApiError,
     /// What the message of `error` says, as a code with arguments.
-    detail: Option<ErrorDetail>,
+    detail: Option<Box<ErrorDetail>>,
     /// The reason, if the caller is refused because of who the caller is.
     pub(super) denial: Option<Denial>,
     /// True when the message names the missing right already.
@@ -43,9 +43,9 @@ impl Failure {
         ApiError::new(code, message).into()
     }
 
-    fn with(self, detail: impl Into<Option<ErrorDetail>>) -> Self {
+    pub(super) fn with(self, detail: impl Into<Option<ErrorDetail>>) -> Self {
         Failure {
-            detail: detail.into(),
+            detail: detail.into().map(Box::new),
             ..self
         }
     }
@@ -120,7 +120,7 @@ impl Failure {
         // The arguments may repeat text of the request, as the message does.
         let is_short =
             |detail: &ErrorDetail| serde_json::to_vec(detail).is_ok_and(|json| json.len() <= MAX_DETAIL);
-        let (code, detail) = (self.error.code, self.detail.filter(is_short));
+        let (code, detail) = (self.error.code, self.detail.map(|it| *it).filter(is_short));
         let error = ApiError {
             message: clipped(self.error.message),
             field: self.error.field.map(clipped),
@@ -147,7 +147,7 @@ impl From<ApiError> for Failure {
     fn from(error: ApiError) -> Self {
         let unconfirmed = error.unconfirmed.map(|_| ErrorDetail::NoLeader);
         Failure {
-            detail: detail_of(&error.message).or(unconfirmed),
+            detail: detail_of(&error.message).or(unconfirmed).map(Box::new),
             error,
             denial: None,
             names_right: false,
@@ -240,33 +240,22 @@ impl From<AboveLimit> for Failure {
 
 impl From<Violation> for Failure {
     fn from(violation: Violation) -> Self {
-        let error = match &violation {
-            Violation::TooLong { param, max } => value_rules::too_long(field_of(param), *max),
-            Violation::IllegalCharacter { param } => {
-                let allowed = violation.allowed_characters().map(str::to_owned);
-                let list = allowed
-                    .as_ref()
-                    .map(|list| format!(". Allowed: {list}"))
-                    .unwrap_or_default();
-                ApiError::invalid(
-                    field_of(param),
-                    format_args!("it has a character that is not allowed{list}"),
-                )
-                .because(ErrorDetail::Characters { allowed })
-            }
-            Violation::Blank { param } => value_rules::blank(field_of(param)),
-            Violation::Port => value_rules::out_of_range("port", 0, u16::MAX),
-            Violation::Address(text) => ApiError::invalid(
-                "ip",
-                format_args!("{text:?} is neither an IP address nor a host name"),
-            )
-            .because(ErrorDetail::Address {
-                value: text.to_string(),
-            }),
+        let (param, rule) = match &violation {
+            Violation::TooLong { param, max } => (*param, format!("want at most {max} characters")),
+            Violation::IllegalCharacter { param } => match violation.allowed_characters() {
+                Some(allowed) => (
+                    *param,
+                    format!("it has a character that is not allowed. Allowed: {allowed}"),
+                ),
+                None => (*param, "it has a character that is not allowed".to_owned()),
+            },
+            Violation::Blank { param } => (*param, "it must not be blank".to_owned()),
+            Violation::Port => ("port", "want a number from 0 to 65535".to_owned()),
+            Violation::Address(text) => ("ip", format!("{text:?} is neither an IP address nor a host name")),
         };
         Failure {
             uncounted: violation.limit(),
-            ..error.into()
+            ..Failure::from(ApiError::invalid(field_of(param), rule)).with(violation_detail(&violation))
         }
     }
 }

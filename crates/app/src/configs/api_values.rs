@@ -79,13 +79,21 @@ pub(crate) fn author_of(sender: &Sender) -> Writer {
 
 pub(super) fn not_found(key: &ConfigurationKey, which: &Which) -> ApiError {
     let name = name_of(key);
-    ApiError::not_found(match which {
-        Which::Formal => {
-            format!("there is no configuration {name}").because(ItemKind::Configuration.missing(&name))
-        }
-        Which::Beta => format!("{name} has no gray release by IP addresses"),
-        Which::Tag(tag) => format!("{name} has no gray release for the tag {tag:?}"),
-    })
+    let (message, kind) = match which {
+        Which::Formal => (
+            format!("there is no configuration {name}"),
+            ItemKind::Configuration,
+        ),
+        Which::Beta => (
+            format!("{name} has no gray release by IP addresses"),
+            ItemKind::GrayRelease,
+        ),
+        Which::Tag(tag) => (
+            format!("{name} has no gray release for the tag {tag:?}"),
+            ItemKind::GrayRelease,
+        ),
+    };
+    ApiError::not_found(message).because(kind.missing(name))
 }
 
 pub(super) fn revision(release: &Release) -> Revision {

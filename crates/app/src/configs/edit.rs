@@ -425,7 +425,7 @@ fn encrypted(key: &ConfigurationKey) -> ApiError {
         "{} is encrypted, so only a client with the key can publish a content",
         name_of(key)
     );
-    ApiError::invalid("content", rule)
+    ApiError::invalid("content", rule).because(ErrorDetail::Encrypted)
 }
 
 fn note(said: Option<String>) -> Result<Option<SmolStr>, ApiError> {

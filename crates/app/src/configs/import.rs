@@ -215,7 +215,7 @@ impl Import<'_> {
         let refused = |rule| Ok(Step::Done(Outcome::Refused(rule)));
         let key = match draft::key(&item.namespace, &item.group, &item.data_id) {
             Ok(key) => key,
-            Err(refusal) => return refused(broken_rule(&refusal)),
+            Err(refusal) => return refused(reason(&refusal)),
         };
         if self.sender.check(&key).is_err() {
             note_forbidden_item();
@@ -308,13 +308,18 @@ impl Import<'_> {
             Err(Refusal::Store(error)) if !matches!(error, StoreError::TooLarge { .. }) => {
                 return Err(Refusal::Store(error).into());
             }
-            Err(refusal) => Outcome::Refused(broken_rule(&refusal).because(refusal_detail(&refusal))),
+            Err(refusal) => Outcome::Refused(reason(&refusal)),
         };
         Ok(ItemResult {
             outcome,
             is_forbidden,
         })
     }
+}
+
+/// Why an item is refused.
+fn reason(refusal: &Refusal) -> String {
+    broken_rule(refusal).because(refusal_detail(refusal))
 }
 
 /// The publication of an item for everybody.

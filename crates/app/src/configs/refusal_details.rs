@@ -7,11 +7,13 @@ use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::rule_refusal::{Demand, Hindrance, Listeners, RuleRefusal};
 use rollcall_domain::secrets::SecretError;
 
-use crate::request::value_rules::limit_detail;
+use crate::request::value_rules::{limit_detail, violation_detail};
 
-/// The detail of a refusal that is about the whole change. One that is about a single field gets its detail with that field.
+/// The detail of a refusal, where it is clear without the name of a field.
 pub fn refusal_detail(refusal: &Refusal) -> Option<ErrorDetail> {
     match refusal {
+        Refusal::Name(violation) => Some(violation_detail(violation)),
+        Refusal::NoText(_) => Some(ErrorDetail::BlankContent),
         Refusal::Syntax { reason, .. } => Some(ErrorDetail::Content {
             line: reason.place().0,
             finding: reason.cause().to_owned(),
@@ -55,7 +57,7 @@ fn of_secret(error: &SecretError) -> Option<ErrorDetail> {
             finding: fault.to_string(),
         },
         SecretError::Name => ErrorDetail::SecretName,
-        SecretError::Size(max) => ErrorDetail::ByteLength { min: 1, max: *max },
+        SecretError::Size(max) => ErrorDetail::SecretSize { max: *max },
         SecretError::NeedsVerbatim(_) => ErrorDetail::NeedsVerbatim,
         SecretError::HasReference(name) => ErrorDetail::HasReference {
             name: name.to_string(),

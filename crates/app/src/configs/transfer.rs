@@ -12,6 +12,7 @@ use rollcall_consensus::parts::configurations::Which;
 use rollcall_core::Limit;
 use rollcall_domain::configs::draft;
 use rollcall_domain::import::Item;
+use rollcall_domain::import::archive::Fault;
 use rollcall_domain::import::archive::Unknown;
 use rollcall_domain::import::protocol::{Options, Origin, Outcome, Policy};
 
@@ -209,10 +210,15 @@ impl From<ImportFailure> for RequestError {
             ImportFailure::Node(error) => error.into(),
             ImportFailure::NoNamespace => ApiError::not_found(error).at("namespace").into(),
             ImportFailure::AllForbidden(_) => ApiError::new(ErrorCode::Forbidden, error).into(),
-            ImportFailure::Empty
-            | ImportFailure::Archive(_)
-            | ImportFailure::AllRefused(_)
-            | ImportFailure::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
+            ImportFailure::Empty => ApiError::new(ErrorCode::Invalid, error)
+                .because(ErrorDetail::EmptyZip)
+                .into(),
+            ImportFailure::Archive(Fault::NoZip) => ApiError::new(ErrorCode::Invalid, error)
+                .because(ErrorDetail::NoZip)
+                .into(),
+            ImportFailure::Archive(_) | ImportFailure::AllRefused(_) | ImportFailure::NoId(_) => {
+                ApiError::new(ErrorCode::Invalid, error).into()
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ use rollcall_api_types::configurations::{
     Configuration, ConfigurationQuery, ConfigurationVersion, GrayReleaseQuery, GrayReleaseWithContent,
     VersionChange, VersionsQuery,
 };
-use rollcall_api_types::{ApiError, Page, Time, U64};
+use rollcall_api_types::{ApiError, ItemKind, Page, Time, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{
     self as part, Attributes, Key, Release, What, Which, first_number,
@@ -25,6 +25,7 @@ use super::api_values::{
     revision_ended_by, without_content,
 };
 use super::request_error::RequestError;
+use crate::request::error_details::Because;
 use crate::request::sender::Sender;
 
 /// A version, with the attributes that say how to read its content.
@@ -162,6 +163,7 @@ impl Configurations {
                 "{} has no content with the version {version}",
                 name_of(key)
             ))
+            .because(ItemKind::Version.missing(version))
         };
         let release = found.ok_or_else(|| missing().at("version"))?;
         Ok((release, as_text(key, &self.text(version.0).await?)?))

@@ -5,6 +5,7 @@ use rollcall_api_types::naming::{
     TouchedInstances,
 };
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
+use rollcall_core::registry::Refusal;
 use rollcall_core::registry::{Kind, Override, Publisher};
 use rollcall_core::{Instance, Metadata, limits};
 use rollcall_node::{Node, NodeError, Turn};
@@ -26,6 +27,7 @@ use crate::request::error_details::Because;
 use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
+use crate::request::value_rules::{limit_detail, violation_detail};
 
 /// What a request does with each of its instances.
 enum Action {
@@ -111,8 +113,14 @@ impl Action {
                     .check_metadata(pairs)
                     .and_then(|()| rules.check_change(&details.effective, &after));
                 let at = format!("{}:{} of service {}", row.ip, row.port, names::name_of(service));
-                Ok(checked
-                    .map_err(|refusal| ApiError::invalid("metadata", format!("for {at}: {refusal}")))?)
+                let Err(refusal) = checked else { return Ok(()) };
+                let error = ApiError::invalid("metadata", format!("for {at}: {refusal}"));
+                Err(error
+                    .because(match refusal {
+                        Refusal::Limit(above) => limit_detail(above),
+                        Refusal::Rule(violation) => violation_detail(&violation),
+                    })
+                    .into())
             }
             _ => Ok(()),
         }

@@ -7,7 +7,7 @@ use rollcall_api_types::naming::{
     InstanceAttributes, InstanceInfo, InstancePublisher, InstanceQuery, InstanceStatus, InstancesQuery,
     PublisherKind,
 };
-use rollcall_api_types::{ApiError, Cursor, ErrorDetail, Page, Time};
+use rollcall_api_types::{ApiError, Cursor, ErrorDetail, ItemKind, Page, Time};
 use rollcall_core::model::host;
 use rollcall_core::registry::{Publication, Publisher, RowDetails, Service};
 use rollcall_core::{Instance, Now, RowAddress, RowKey, ServiceKey};
@@ -293,6 +293,7 @@ fn not_found(query: &InstanceQuery) -> ApiError {
         Some(cluster) => format!("service {service} has no instance {ip}:{port} in cluster {cluster}"),
         None => format!("service {service} has no instance {ip}:{port}, or has it in several clusters"),
     })
+    .because(ItemKind::Instance.missing(format_args!("{ip}:{port}")))
 }
 
 fn info(reader: &Overrides<'_>, service: &Service, row: &RowKey) -> Option<InstanceInfo> {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo, OverrideKey};
-use rollcall_api_types::{ApiError, ErrorDetail, Name, Span};
+use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, Span};
 use rollcall_core::registry::{self, GUARD_MAX, HiddenRows, Override, Quarantine, Record, RecordKey};
 use rollcall_core::{Millis, RowKey, ServiceKey};
 use rollcall_node::rights::Scope;
@@ -46,7 +46,11 @@ pub async fn end(app: &Application, sender: &Sender, key: &OverrideKey) -> Resul
             end_target(node, &target, turn).map(|()| true)
         })?,
     };
-    let missing = || ApiError::not_found(format!("there is no such override on {}", target.subject())).into();
+    let missing = || {
+        ApiError::not_found(format!("there is no such override on {}", target.subject()))
+            .because(ItemKind::Override.missing(target.subject()))
+            .into()
+    };
     was_set.then_some(()).ok_or_else(missing)
 }
 

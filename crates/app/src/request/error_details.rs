@@ -6,34 +6,42 @@
 //! that serves the request, and the API asks [`detail_of`] when it writes the response.
 //!
 //! A detail is noted under its whole message. So an error that a caller handles, or puts in other words, lends its detail to no other
-//! error. An error that is made on another task has no detail: return a [`Detailed`] from there, and call [`noted`].
+//! error. Work that a request hands to another thread must be wrapped in `on_behalf`, as `Scans` does it. A crate without I/O
+//! returns a [`Detailed`] instead.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use rollcall_api_types::{ApiError, Detailed, ErrorDetail};
 
 tokio::task_local! {
     /// At most one for each item of the request.
-    static DETAILS: RefCell<BTreeMap<String, ErrorDetail>>;
+    static DETAILS: Arc<Mutex<BTreeMap<String, ErrorDetail>>>;
 }
 
 /// Serves one request, and keeps the details of its refusals meanwhile. Outside of such work, nothing is noted.
 pub fn with_error_details<F: Future>(work: F) -> impl Future<Output = F::Output> {
-    DETAILS.scope(RefCell::default(), work)
+    DETAILS.scope(Arc::default(), work)
+}
+
+/// Lets `work` note details for the present request, on whichever thread it runs.
+pub(crate) fn on_behalf<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+    let details = DETAILS.try_with(Arc::clone).unwrap_or_default();
+    move || DETAILS.sync_scope(details, work)
 }
 
 /// The detail that this request has noted for exactly this message.
 pub fn detail_of(message: &str) -> Option<ErrorDetail> {
-    let found = DETAILS.try_with(|all| all.borrow().get(message).cloned());
+    let found = DETAILS.try_with(|all| all.lock().get(message).cloned());
     found.ok().flatten()
 }
 
 fn note(message: &dyn Display, detail: Option<ErrorDetail>) {
     if let Some(detail) = detail {
         let message = message.to_string();
-        let _ = DETAILS.try_with(|all| all.borrow_mut().insert(message, detail));
+        let _ = DETAILS.try_with(|all| all.lock().insert(message, detail));
     }
 }
 
@@ -51,10 +59,10 @@ impl Because for ApiError {}
 
 impl Because for String {}
 
-/// The error of a crate without I/O, or of another task, after noting its detail.
+/// The error of a crate without I/O, after noting its detail.
 pub(crate) fn noted(error: impl Into<Detailed<ApiError>>) -> ApiError {
     let error = error.into();
-    error.item.because(error.detail)
+    error.item.because(error.detail.map(|it| *it))
 }
 
 #[cfg(test)]
@@ -65,7 +73,8 @@ mod tests {
     async fn a_detail_belongs_to_one_message_of_one_request() {
         let refuse = || ApiError::conflict("no leader").because(ErrorDetail::NoLeader);
         with_error_details(async {
-            assert_eq!(detail_of(&refuse().message), Some(ErrorDetail::NoLeader));
+            let error = std::thread::spawn(on_behalf(refuse)).join().unwrap();
+            assert_eq!(detail_of(&error.message), Some(ErrorDetail::NoLeader));
             assert_eq!(detail_of("no leader, it seems"), None);
         })
         .await;

@@ -126,7 +126,7 @@ pub(crate) fn metadata(pairs: &BTreeMap<String, String>, most: usize) -> Result<
             "metadata",
             format!("at most {most} characters in all keys and values"),
         )
-        .because(ErrorDetail::TooLong { max: most })
+        .because(ErrorDetail::MetadataTooLong { max: most })
     };
     limits::check_metadata(&metadata, most).map_err(rule)?;
     Ok(metadata)

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use rollcall_api_types::{ApiError, ErrorDetail};
-use rollcall_core::AboveLimit;
+use rollcall_core::{AboveLimit, Limit, Violation};
 
 use crate::request::error_details::Because;
 
@@ -30,7 +30,7 @@ pub fn too_many(field: &str, max: usize) -> ApiError {
 }
 
 /// The number in `field` is below `min` or above `max`.
-pub fn out_of_range(field: &str, min: u32, max: impl Display) -> ApiError {
+pub(crate) fn out_of_range(field: &str, min: u32, max: impl Display) -> ApiError {
     ApiError::invalid(field, format_args!("want a number from {min} to {max}"))
         .because(ErrorDetail::out_of_range(min, max))
 }
@@ -45,5 +45,24 @@ pub fn limit_detail(above: AboveLimit) -> ErrorDetail {
     ErrorDetail::AboveLimit {
         limit: above.limit.row().name.to_owned(),
         max: above.max,
+        unit: above.limit.row().unit.to_owned(),
+    }
+}
+
+/// The detail of a broken rule for names and metadata.
+pub fn violation_detail(violation: &Violation) -> ErrorDetail {
+    match *violation {
+        Violation::TooLong { max, .. } if violation.limit() == Some(Limit::Metadata) => {
+            ErrorDetail::MetadataTooLong { max }
+        }
+        Violation::TooLong { max, .. } => ErrorDetail::TooLong { max },
+        Violation::IllegalCharacter { .. } => ErrorDetail::Characters {
+            allowed: violation.allowed_characters().map(str::to_owned),
+        },
+        Violation::Blank { .. } => ErrorDetail::Required,
+        Violation::Port => ErrorDetail::out_of_range(0, u16::MAX),
+        Violation::Address(ref text) => ErrorDetail::Address {
+            value: text.to_string(),
+        },
     }
 }

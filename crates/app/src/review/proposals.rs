@@ -299,7 +299,12 @@ pub(super) async fn store(
             let limits = format!(
                 "an author has at most {MAX_PER_AUTHOR} open proposals, and a cluster {MAX_PROPOSALS}"
             );
-            Err(ApiError::new(ErrorCode::TooLarge, limits).into())
+            Err(ApiError::new(ErrorCode::TooLarge, limits)
+                .because(ErrorDetail::TooManyProposals {
+                    max: MAX_PER_AUTHOR,
+                    total: MAX_PROPOSALS,
+                })
+                .into())
         }
         _ => Err(not_open(replaces.unwrap_or_default(), None).into()),
     }
@@ -309,7 +314,8 @@ pub(super) fn not_open(id: U64, closed: Option<&ClosedProposal>) -> ApiError {
     let Some(ClosedProposal { closing, ending, .. }) = closed else {
         return ApiError::not_found(format_args!(
             "this configuration has no open proposal {id}. Its events say whether one was replaced or closed"
-        ));
+        ))
+        .because(ErrorDetail::ProposalClosed);
     };
     let by = closing
         .by
@@ -326,6 +332,7 @@ pub(super) fn not_open(id: U64, closed: Option<&ClosedProposal>) -> ApiError {
         "this configuration has no open proposal {id}: it is closed as {}{by}{remark}",
         ending.word()
     ))
+    .because(ErrorDetail::ProposalClosed)
 }
 
 fn forbidden(why: &str) -> ApiError {

@@ -68,7 +68,7 @@ async fn preview(
     let scope = sender.scope.clone();
     let rehearse = move |_: &_| {
         let seen = rollout.preview(&survey, &services, &|service| scope.shows(service));
-        // The preview has only the text of the obstacle, and its detail must be noted on the task of the request.
+        // The preview has only the text of the obstacle, and its detail needs the obstacle itself.
         let obstacle = seen
             .obstacle
             .as_ref()

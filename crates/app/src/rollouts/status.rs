@@ -7,7 +7,7 @@ use rollcall_api_types::configurations::ConfigurationAttributes;
 use rollcall_api_types::rollouts::{
     Rollout, RolloutCause, RolloutContent, RolloutProgress, RolloutStatus, RolloutsQuery,
 };
-use rollcall_api_types::{ApiError, Name, Page, U64};
+use rollcall_api_types::{ApiError, ItemKind, Name, Page, U64};
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_consensus::parts::rollouts as part;
 use rollcall_core::ConfigurationKey;
@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::application::Application;
 use crate::configs::api_values::{attributes_of, key_of, name_of};
 use crate::configs::request_error::RequestError;
+use crate::request::error_details::Because;
 use crate::request::member_questions::{Question, ask_one};
 use crate::request::names::known_key;
 use crate::request::sender::Sender;
@@ -121,9 +122,10 @@ fn dropped(name: &Name) -> ApiError {
 }
 
 pub(super) fn find(app: &Application, key: &ConfigurationKey) -> Result<Arc<StoredRollout>, ApiError> {
-    app.rollouts()
-        .get(key)
-        .ok_or_else(|| ApiError::not_found(format!("{} has no rollout", name_of(key))))
+    app.rollouts().get(key).ok_or_else(|| {
+        ApiError::not_found(format!("{} has no rollout", name_of(key)))
+            .because(ItemKind::Rollout.missing(name_of(key)))
+    })
 }
 
 pub(super) fn shown(StoredRollout { key, row, rollout }: &StoredRollout, sender: &Sender) -> Rollout {

@@ -1,5 +1,6 @@
 //! Why a value of a switch is refused.
 
+use rollcall_api_types::ErrorDetail;
 use rollcall_core::AboveLimit;
 use rollcall_core::model::instance::DEFAULT_BEAT_TIMEOUT;
 
@@ -48,4 +49,25 @@ pub enum SwitchError {
     /// The value is too long or too large.
     #[error(transparent)]
     AboveLimit(#[from] AboveLimit),
+}
+
+impl SwitchError {
+    /// What the native API says beside the text. It has its own details for the table of limits.
+    pub fn detail(&self) -> Option<ErrorDetail> {
+        Some(match self {
+            Self::Unknown(_) | Self::AboveLimit(_) => return None,
+            Self::Flag(_) => ErrorDetail::form("true, false"),
+            Self::Status(_) => ErrorDetail::form("UP, DOWN"),
+            Self::Version => ErrorDetail::form("1.0.0"),
+            Self::BeatInterval => {
+                ErrorDetail::out_of_range(SHORTEST_BEAT_INTERVAL, DEFAULT_BEAT_TIMEOUT.0 - 1)
+            }
+            Self::Unfit(..)
+            | Self::TooSmall(_)
+            | Self::Share(_)
+            | Self::HealthParams
+            | Self::UrlLimit(_)
+            | Self::ClientType(_) => ErrorDetail::Malformed,
+        })
+    }
 }

@@ -2,6 +2,7 @@
 
 use rollcall_api_types::administration::{ListSwitches, SetSwitch, Switch};
 use rollcall_api_types::{ApiError, Page};
+use rollcall_app::request::value_rules::limit_detail;
 use rollcall_app::switches::{self, SwitchError};
 use rollcall_node::{Subject, Verb};
 
@@ -24,6 +25,12 @@ async fn set(request: Request<SetSwitch>) -> Result<Switch, Failure> {
     let set = switches::set(request.app.exec(), &request.query.name, &request.body.value);
     set.map_err(|error| match error {
         SwitchError::Unknown(_) => ApiError::not_found(error).at("name").into(),
-        error => Failure::from(HttpFailure::from(error)).at("value"),
+        error => {
+            let detail = match error {
+                SwitchError::AboveLimit(above) => Some(limit_detail(above)),
+                _ => error.detail(),
+            };
+            Failure::from(HttpFailure::from(error)).with(detail).at("value")
+        }
     })
 }
