@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::configurations::WRITE_PAUSE;
 use crate::combined::judge::Judge;
 use crate::combined::stage::Stage;
-use crate::combined::timeline::secs;
+use crate::combined::timeline::{after, secs};
 
 #[derive(Clone, Copy)]
 pub(super) enum Kind {
@@ -85,6 +85,10 @@ pub(super) async fn subscriber(stage: &Stage, judge: &Judge<'_>, kind: Kind) -> 
     let publications = async {
         loop {
             sleep(secs(5)).await;
+            // A version between the last backup and the loss of the disks would be lost, and its subscriber would go back.
+            if timeline.limits.loses_lists && timeline.announced.get().is_some() {
+                after(&timeline.began, secs(10)).await;
+            }
             let result = publish_next().await;
             let is_due = |time: &Instant| timeline.is_due(*time, 2 * WRITE_PAUSE, secs(0), Instant::now());
             if result.is_ok() || published.borrow().last().is_some_and(is_due) {
