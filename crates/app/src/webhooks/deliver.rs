@@ -60,9 +60,7 @@ async fn start_due(
             if is_due(app, &webhook, &progress) && busy.insert(webhook.name.clone()) {
                 let app = app.clone();
                 tasks.spawn(async move {
-                    SUPERVISOR
-                        .job("a webhook", Box::pin(drain(&app, &webhook.name)))
-                        .await;
+                    drain_with_priority(app, webhook.name.clone()).await;
                     webhook.name
                 });
             }
@@ -75,6 +73,17 @@ fn is_due(app: &Application, webhook: &Webhook, progress: &Progress) -> bool {
     let failures = (app.webhooks().settings.retry, progress.n_failures);
     let wall = app.executor().now().wall;
     webhook.is_enabled && has_news && retry::is_over(Millis(progress.not_before), failures, wall)
+}
+
+/// Each event takes several turns, for the store and for its request. Behind the clients of an overloaded leader, one event would
+/// take seconds, and the queue would grow for as long as the overload lasts. Clients cannot multiply this work, because each
+/// webhook has one request at a time.
+async fn drain_with_priority(app: Application, name: SmolStr) {
+    let tasks = app.executor().priority_tasks().clone();
+    let job = async move {
+        SUPERVISOR.job("a webhook", Box::pin(drain(&app, &name))).await;
+    };
+    tasks.run(Box::pin(job)).await;
 }
 
 async fn drain(app: &Application, name: &SmolStr) {
