@@ -276,6 +276,7 @@ async fn health_follows_the_status_that_an_instance_answers() -> Result<()> {
     http.query(Method::PUT, "/nacos/v1/ns/cluster", &params)
         .await?
         .ok()?;
+    let instances = format!("/rollcall/v1/instances?name={}", service.name);
     for status in [404, 200] {
         let answer = format!("HTTP/1.1 {status} x\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
         let serve = async {
@@ -286,9 +287,16 @@ async fn health_follows_the_status_that_an_instance_answers() -> Result<()> {
         };
         let judged = eventually("all nodes know its health", JUDGED, || async {
             for node in cluster.nodes() {
-                let list = node.http().list(&service).await?;
+                let (http, is_healthy) = (node.http(), status == 200);
+                let found = http.get_json(&instances).await?;
                 ensure!(
-                    list.hosts.len() == 1 && list.hosts[0].healthy == (status == 200),
+                    found["total"] == 1 && found["items"][0]["healthy"] == is_healthy,
+                    "{found}"
+                );
+                // The settings of a cluster bring the protection threshold 0, so clients still get the only instance.
+                let list = http.list(&service).await?;
+                ensure!(
+                    list.hosts.len() == 1 && list.json["reachProtectionThreshold"] == !is_healthy,
                     "{list:?}"
                 );
             }
