@@ -18,10 +18,12 @@ use crate::node::Node;
 const WANTED_WAIT: Duration = Duration::from_millis(1_500);
 /// Queries a second for which the quota of a node is chosen.
 const WANTED_RATE: f64 = 600.0;
+/// Bounds the connections, since the CPU time of the trial may be too short to measure.
+const MAX_RATE: f64 = 6_000.0;
 const MIN_CORES: f64 = 0.05;
 const MAX_CORES: f64 = 0.15;
-/// For the default wait. A longer one needs more open queries, and gets more connections.
-const N_CONNECTIONS: usize = 16;
+/// A quick node or a long wait needs more open queries, and gets more connections.
+const MIN_CONNECTIONS: usize = 16;
 const OPEN_PER_CONNECTION: usize = 200;
 const MIN_OPEN: usize = 20;
 /// Time between two corrections of the number of open queries.
@@ -53,13 +55,14 @@ impl Flood {
         token: Option<&str>,
         wait: Duration,
     ) -> Result<Self> {
-        let n_connections = N_CONNECTIONS * wait.div_duration_f64(WANTED_WAIT).ceil() as usize;
-        let clients = try_join_all((0..n_connections).map(|_| node.client())).await?;
-        if let Some(token) = token {
-            clients
-                .iter()
-                .for_each(|client| client.connection().use_token(token));
-        }
+        let connect = async || {
+            let client = node.client().await?;
+            if let Some(token) = token {
+                client.connection().use_token(token);
+            }
+            anyhow::Ok(client)
+        };
+        let clients = try_join_all((0..MIN_CONNECTIONS).map(|_| connect())).await?;
         let query = payload("ServiceQueryRequest", &service.to_json());
         let connection = clients[0].connection();
         connection.call(query.clone()).await?.accepted()?;
@@ -67,14 +70,20 @@ impl Flood {
         for _ in 0..N_TRIAL_QUERIES / OPEN_PER_CONNECTION {
             try_join_all((0..OPEN_PER_CONNECTION).map(|_| connection.call_raw(query.clone()))).await?;
         }
-        Ok(Flood {
+        let mut flood = Flood {
             address: node.address(),
             cost: (node.cpu_time()? - before).as_secs_f64() / N_TRIAL_QUERIES as f64,
             clients,
             query,
             min_cores: MIN_CORES,
             wait,
-        })
+        };
+        // Even with the least quota, a quick node serves several times the wanted rate.
+        let rate = (flood.cores() / flood.cost).clamp(WANTED_RATE, MAX_RATE);
+        let n_connections = (rate * wait.as_secs_f64()) as usize / OPEN_PER_CONNECTION;
+        let further = try_join_all((MIN_CONNECTIONS..n_connections).map(|_| connect())).await?;
+        flood.clients.extend(further);
+        Ok(flood)
     }
 
     /// For a node that needs this quota for other work.
