@@ -123,7 +123,7 @@ const CHINESE: Translations = {
 
   noEncryptionKeys: '请先在所有节点上设置 encryption_keys_file',
   memberLacksKey: ({ member, key }) => `节点 ${member} 缺少加密密钥 ${key}`,
-  needsVerbatim: '该值含有占位符或控制字符：请换一个值，或自行转义并勾选“原样使用”',
+  needsVerbatim: '该值含有控制字符，或含有会被应用视为占位符的 ${：请换一个值，或自行转义并勾选“原样使用”',
   secretSize: ({ max }) => `值的长度应为 1 到 ${max} 字节`,
   secretsFull: ({ max }) => `所有机密合计最多 ${max} 字节：请销毁旧版本，或提高 memory_limit`,
   hasReference: ({ name }) => `${name} 中已有形似引用的文本，请先删除`,

@@ -64,7 +64,7 @@ const OF_ADMINISTRATORS: Mistake[] = [
   ['PUT rule?pattern=shop', { review: true }, '匹配模式：格式有误，示例：prod:*, prod:DEFAULT_GROUP:config/orders*'],
   ['PUT rule?pattern=shop:*', {}, '规则至少应要求审批或分批发布之一'],
   ['POST secret?name=orders.yaml&secret=DB', { value: 'a' }, '机密名称应以字母开头，由 1 到 63 个 a-z、0-9 或 - 组成'],
-  ['POST secret?name=orders.yaml&secret=db', { value: 'a\nb\u0001' }, '该值含有占位符或控制字符：请换一个值，或自行转义并勾选“原样使用”'],
+  ['POST secret?name=orders.yaml&secret=db', { value: 'a\nb\u0001' }, '该值含有控制字符，或含有会被应用视为占位符的 ${：请换一个值，或自行转义并勾选“原样使用”'],
 
   ['POST rollout/preview?name=orders.yaml', { steps: ['50%', '10%'] }, '批次须递增，且数量在比例之前，但 10% 排在 50% 之后'],
   ['POST rollout/preview?name=orders.yaml', { steps: ['150%'] }, '批次：应在 1 到 100% 之间'],
