@@ -34,10 +34,8 @@ def test_each_ratio_follows_from_its_row():
         assert number(row[column]) == round(exact, decimals), row
 
 
-def test_the_page_has_one_version_and_large_services_name_their_own():
-    before, large, after = re.split(r"(?ms)(^## Large services$.*?)(?=^## )", text_of(PAGE))
-    for text in [before + after, large]:
-        assert len(set(re.findall(r"(?<!r-nacos )\b0\.\d+\.\d+", text))) == 1
+def test_the_page_has_one_version():
+    assert len(set(re.findall(r"(?<!r-nacos )\b0\.\d+\.\d+", text_of(PAGE)))) == 1
 
 
 @pytest.mark.parametrize("readme", ["README.md", "README.zh-CN.md"])
