@@ -2,14 +2,18 @@
 //!
 //! The record has the form of the settings of a cluster, which every release replicates and stores. For events, a drain is the
 //! quarantine of a whole namespace: it hides instances until a time, and names neither a service nor an address.
+//!
+//! Each member removes the record itself when the drain ends, and tells nobody. But ticks differ by some milliseconds, and if a
+//! digest falls between them, the removal reaches the slower member as a repair. So the stamp says that a drain has expired: the
+//! one just above that of the record belongs to its expiry, and to no other write.
 
 use std::sync::Arc;
 
 use smol_str::{SmolStr, ToSmolStr, format_smolstr};
 
 use crate::Metadata;
-use crate::clock::Millis;
-use crate::events::OverrideChange;
+use crate::clock::{Millis, Stamp, ticks};
+use crate::events::{Cause, OverrideChange, Provenance};
 use crate::model::service_key::ServiceKey;
 use crate::registry::record::{ClusterSettings, HiddenRows, Quarantine, Record, RecordKey};
 
@@ -68,6 +72,32 @@ impl DrainRecord {
         Some(DrainRecord {
             namespace: namespace.filter(|id| Self::key(id) == *key)?.into(),
             until: Millis(settings.metadata.get("until")?.parse().ok()?),
+        })
+    }
+
+    /// The stamp of the removal with which a drain expires. It is the lowest one that removes the record, so that a prolongation
+    /// wins which a member has missed.
+    pub fn expiry_stamp(written: Stamp) -> Stamp {
+        Stamp {
+            time: written.time.saturating_add(1),
+            ..written
+        }
+    }
+
+    /// The provenance of a removal with this `stamp`, if it is the expiry of a drain. It is dated at the end of the drain, so that
+    /// all members give the event one id.
+    pub(super) fn expiry(
+        key: &RecordKey,
+        removed: &Record,
+        written: Stamp,
+        stamp: Stamp,
+    ) -> Option<Provenance> {
+        if stamp != Self::expiry_stamp(written) {
+            return None;
+        }
+        Some(Provenance {
+            time: ticks(Self::read(key, removed)?.until),
+            ..Provenance::at(stamp.member, Cause::Expired)
         })
     }
 }

@@ -9,9 +9,10 @@ use std::sync::atomic::Ordering;
 use smol_str::SmolStr;
 
 use crate::clock::{Millis, Now, SETTLING_TIME, Stamp};
-use crate::events::Cause;
+use crate::events::{Cause, Provenance};
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::{contribution, record_id};
+use crate::registry::drain_record::DrainRecord;
 use crate::registry::edit::{Author, Edit};
 use crate::registry::operation::RowOp;
 use crate::registry::record::{HiddenRows, Quarantine, Record, RecordKey, ServiceSettings};
@@ -84,7 +85,11 @@ impl Registry {
             record: record.clone(),
         };
         let time = self.clock.event_time(turn.now);
-        let (at, provenance) = (turn.now.mono, self.provenance_in(turn, time));
+        let provenance = former
+            .filter(|_| record.is_none())
+            .and_then(|former| DrainRecord::expiry(key, former.record.as_ref()?, former.stamp, stamp))
+            .unwrap_or_else(|| self.provenance_in(turn, time));
+        let at = turn.now.mono;
         let before = former.and_then(|former| former.record.as_ref());
         self.record_record(key, [before, record.as_ref()], &provenance, turn.now);
         let is_sure = at >= SETTLING_TIME || self.clock.is_recent(stamp.time, turn.now);
@@ -110,6 +115,12 @@ impl Registry {
             Author::Other => self.digests.add(stamp.member, bucket, more),
         }
         drop(table);
+        self.follow_record(key, provenance, turn);
+        true
+    }
+
+    /// Renews the rows and lists that depend on a record.
+    fn follow_record(&self, key: &RecordKey, provenance: Provenance, turn: &mut Turn<'_>) {
         turn.with_provenance(provenance, |turn| match key {
             RecordKey::Health(service, row) => self.renew_health(service, row, turn),
             key => {
@@ -125,7 +136,6 @@ impl Registry {
         {
             turn.changes.push(service.clone());
         }
-        true
     }
 
     /// Gives a service the current content of its records. An empty service leaves the catalogue when its own record is removed.

@@ -6,8 +6,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::{ArcSwap, Guard};
-use rollcall_core::clock::ticks;
-use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{DrainRecord, RecordKey, RowOp};
 use rollcall_core::{Millis, Registry, ServiceKey, Stamp};
 use smol_str::SmolStr;
@@ -50,6 +48,8 @@ impl Drains {
         turn: &mut Turn<'_>,
     ) {
         let record = until.map(|until| DrainRecord::write(namespace, until));
+        // The next stamp may be that of the expiry of the former record.
+        registry.clock().tick(turn.now);
         registry.set_record(&DrainRecord::key(namespace), record, turn);
     }
 
@@ -62,27 +62,14 @@ impl Drains {
             .stored(registry)
             .filter(|drain| may_remove && has_ended(drain))
         {
-            Self::expire(registry, &ended, turn);
+            let key = DrainRecord::key(&ended.namespace);
+            registry.apply_record(&key, None, DrainRecord::expiry_stamp(ended.stamp), turn);
         }
         self.update(|drained| {
             drained.retain(|_, until| until.is_none());
             let running = self.stored(registry).filter(|drain| !has_ended(drain));
             drained.extend(running.map(|drain| (drain.namespace, Some(drain.until))));
         })
-    }
-
-    /// Removes a record with a stamp just above its own, so that a prolongation wins which this member has missed. Each member does
-    /// the same, and dates the event at the end of the drain, so that all give it one id.
-    fn expire(registry: &Registry, ended: &StoredDrain, turn: &mut Turn<'_>) {
-        let time = ended.stamp.time.saturating_add(1);
-        let provenance = Provenance {
-            time: ticks(ended.until),
-            ..Provenance::at(ended.stamp.member, Cause::Expired)
-        };
-        let key = DrainRecord::key(&ended.namespace);
-        turn.with_provenance(provenance, |turn| {
-            registry.apply_record(&key, None, Stamp { time, ..ended.stamp }, turn)
-        });
     }
 
     /// Notes the mark of a qualified namespace. Returns true when it has changed.

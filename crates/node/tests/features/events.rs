@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use rollcall_core::events::{Author, Cause, Change, Event, MemberChange};
-use rollcall_core::registry::HiddenRows;
+use rollcall_core::events::{Author, Cause, Change, Event, MemberChange, Provenance};
+use rollcall_core::registry::{DrainRecord, HiddenRows, Source};
 use rollcall_core::{Instance, MemberId, Millis, ServiceKey};
 use rollcall_distro::codec::{FORMAT, OLDEST_FORMAT};
 
@@ -231,4 +231,57 @@ fn a_replacement_and_a_failed_move_have_their_own_causes_at_all_members() {
         .as_ref()
         .and_then(|by| by.reason.as_deref());
     assert_eq!(successor, Some("10.1.0.1:81"));
+}
+
+/// Each member ends a drain at its own tick. If a digest comes first, the end reaches the others as a repair.
+#[test]
+fn a_drain_expires_at_all_members_also_when_a_repair_brings_its_end() {
+    let mut trio = recording([FORMAT; 3]);
+    let until = trio.clock().wall + Millis::secs(2);
+    trio.with(0, |node, turn| node.set_drain("prod", Some(until), turn));
+    assert_eq!(told(&shared_events(&mut trio)), [("override", Cause::Operator)]);
+
+    trio.now += 1_500;
+    trio.with(1, |node, turn| node.tick(turn));
+    let key = DrainRecord::key("prod");
+    let removal = trio.nodes[1].registry().record_op(&key).unwrap();
+    let repair = Provenance::at(MemberId::of(ADDRESSES[1]), Cause::Repair);
+    trio.with(0, |node, turn| {
+        turn.with_provenance(repair, |turn| node.registry().apply(removal, Source::Log, turn))
+    });
+    assert_eq!(trio.nodes[0].registry().record(&key), None);
+    assert_eq!(told(&shared_events(&mut trio)), [("override", Cause::Expired)]);
+}
+
+/// Both commands come in one millisecond, so only the counter of the hybrid clock tells their stamps apart.
+#[test]
+fn a_drain_that_is_undone_at_once_has_not_expired() {
+    let mut trio = recording([FORMAT; 3]);
+    let until = trio.clock().wall + Millis::secs(2);
+    for until in [Some(until), None] {
+        trio.with(0, |node, turn| node.set_drain("prod", until, turn));
+    }
+    assert_eq!(
+        told(&shared_events(&mut trio)),
+        [("override", Cause::Operator); 2]
+    );
+}
+
+#[test]
+fn a_drain_that_is_prolonged_at_once_holds_at_a_member_that_has_seen_it_expire() {
+    let mut trio = recording([FORMAT; 3]);
+    let (key, start) = (DrainRecord::key("prod"), trio.clock().wall);
+    let [brief, prolonged] = [Millis(100), Millis::secs(99)].map(|span| {
+        trio.with(0, |node, turn| node.set_drain("prod", Some(start + span), turn));
+        trio.nodes[0].registry().record_op(&key).unwrap()
+    });
+    trio.with(1, |node, turn| node.registry().apply(brief, Source::Log, turn));
+    trio.now += 500;
+    trio.with(1, |node, turn| node.tick(turn));
+    assert_eq!(trio.nodes[1].registry().record(&key), None);
+
+    trio.run(500);
+    for node in &trio.nodes {
+        assert_eq!(node.registry().record_op(&key).as_ref(), Some(&prolonged));
+    }
 }
