@@ -17,7 +17,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 spec:
   maxUnavailable: 1
   # A node that does not serve anyway must not keep a machine from being emptied.
@@ -66,7 +66,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 data:
   rollcall.toml: |
     audit_size = "51MiB"
@@ -88,7 +88,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
   annotations:
     # Tells a new installation how many members the store on the volumes has.
     helm.sh/resource-policy: keep
@@ -108,7 +108,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 spec:
   type: ClusterIP
   selector:
@@ -129,7 +129,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/component: members
 spec:
   clusterIP: None
@@ -152,7 +152,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
 spec:
   replicas: 3
   serviceName: rollcall-members
@@ -203,7 +203,7 @@ spec:
                     app.kubernetes.io/instance: rollcall
       containers:
         - name: rollcall
-          image: rollcall:0.8.0
+          image: rollcall:0.9.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
