@@ -95,11 +95,6 @@ pub mod users;
 pub mod wait;
 pub mod wall_clock;
 
-mod former_names;
-
-#[allow(deprecated)]
-pub use former_names::*;
-
 pub use address_server::AddressServer;
 pub use attack::attack;
 pub use beating_instance::BeatingInstance;

@@ -42,7 +42,6 @@ struct Shared {
     current: watch::Sender<Option<Session>>,
     sessions: AtomicU64,
     lost: Mutex<BTreeSet<String>>,
-    shrinks: AtomicU64,
     last_end: Mutex<Option<String>>,
     habits: Habits,
 }
@@ -147,7 +146,6 @@ impl SdkClient {
             current: watch::channel(None).0,
             sessions: AtomicU64::new(0),
             lost: Mutex::default(),
-            shrinks: AtomicU64::new(0),
             last_end: Mutex::default(),
             habits,
         });
@@ -240,12 +238,6 @@ impl SdkClient {
     /// The addresses that were missing in some list, although the list before had them.
     pub fn lost(&self) -> BTreeSet<String> {
         self.shared.lost.lock().clone()
-    }
-
-    /// The number of lists of subscribed services that lacked an address of the list before.
-    #[deprecated(note = "`lost` names the addresses")]
-    pub fn shrinks(&self) -> u64 {
-        self.shared.shrinks.load(Ordering::Relaxed)
     }
 
     /// The reason why the last session ended, or could not begin.
@@ -407,8 +399,6 @@ impl Shared {
             }
             let (listed, mut lost) = (list.addresses(), known.addresses());
             lost.retain(|address| listed.binary_search(address).is_err());
-            self.shrinks
-                .fetch_add(u64::from(!lost.is_empty()), Ordering::Relaxed);
             self.lost.lock().extend(lost);
         }
         lists.insert(service.clone(), list);

@@ -12,7 +12,6 @@
 //! | `status_codes` | the status, code and text that Nacos clients expect for each error | [`status_codes::HttpFailure`] |
 //! | `nacos_metrics` | metrics under the names of Nacos, for its dashboards | [`nacos_metrics::scrape`] |
 
-mod former_names;
 pub mod grpc;
 pub mod grpc_or_http;
 pub mod http;

@@ -30,7 +30,6 @@ pub mod cluster;
 pub mod configs;
 pub mod events;
 pub mod fallbacks;
-mod former_names;
 pub mod namespaces;
 pub mod naming;
 pub mod node_drain;
@@ -47,6 +46,3 @@ mod support;
 pub mod switches;
 pub mod webhooks;
 pub mod why;
-
-#[doc(hidden)]
-pub use former_names::top_level::*;

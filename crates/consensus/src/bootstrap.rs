@@ -23,8 +23,6 @@ use crate::raft_types::NodeId;
 use crate::rules::admission::Rejection;
 use crate::rules::bootstrap_quorum::{self, DISCOVERY_TIMEOUT};
 
-/// Log filters of operators name this target, so it does not follow the name of the module.
-const LOG_TARGET: &str = "rollcall_consensus::founding";
 /// Time between two introductions.
 const HELLO_INTERVAL: Duration = Duration::from_millis(1_000);
 /// The same while this node belongs to no group, or a member is about to move.
@@ -49,7 +47,6 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
             let others: Vec<String> = others.map(|other| other.address).collect();
             for member in others.iter().filter(|member| !reported.contains(*member)) {
                 error!(
-                    target: LOG_TARGET,
                     member,
                     "a member has another store, with other persistent data; `rollcall store` says what to do"
                 );
@@ -76,7 +73,7 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
             Ok(_) => {}
             Err(reason) => {
                 if node.faults.set(SUBJECT, reason.to_string()) {
-                    info!(target: LOG_TARGET, %reason, "this node has no store yet");
+                    info!(%reason, "this node has no store yet");
                 }
             }
         }
@@ -236,8 +233,8 @@ async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &
     }
     *has_joined = true;
     match node.raft.initialize(members).await {
-        Ok(()) => info!(target: LOG_TARGET, n_members = present.len() + 1, "founded the group of the store"),
-        Err(error) => warn!(target: LOG_TARGET, %error, "cannot found the group of the store"),
+        Ok(()) => info!(n_members = present.len() + 1, "founded the group of the store"),
+        Err(error) => warn!(%error, "cannot found the group of the store"),
     }
 }
 

@@ -29,7 +29,7 @@
 //! | health | `status`, `problem`, `identity_problems`, `local_faults` | what operators see |
 //! | | `monitor`, `progress` | notices members that fall behind |
 //! | | `comparison`, `digests`, `verdicts` | compares the replicas, and reports differences |
-//! | other | `formats_tests`, `any_bytes`, `former_names` | the test of released bytes, the entry for fuzzing, and aliases of renamed items |
+//! | other | `formats_tests`, `any_bytes` | the test of released bytes, and the entry for fuzzing |
 //!
 //! `CONTRIBUTING.md` says how to add a kind of data.
 
@@ -51,7 +51,6 @@ mod elections;
 mod error;
 #[cfg(test)]
 mod formats_tests;
-mod former_names;
 mod frames;
 mod heartbeat_gaps;
 mod identity;
@@ -95,8 +94,6 @@ pub use self::configured_members::ConfiguredMembers;
 pub use self::damage::OpenError;
 pub use self::disk_space::DiskSpace;
 pub use self::error::{Failure, ReadError, StoreError};
-#[doc(hidden)]
-pub use self::former_names::*;
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};
 pub use self::peers::{AskError, IsSender, SendError, Sending, Transport};

@@ -11,8 +11,6 @@ use tracing::error;
 
 use crate::error::Failure;
 
-/// Log filters of operators name this target, so it does not follow the name of the module.
-const LOG_TARGET: &str = "rollcall_consensus::trouble";
 /// Time after which work on the disk counts as stuck.
 const STUCK_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -59,7 +57,7 @@ impl LocalFaults {
     /// Stops the store for good. Only the first cause counts, because the others follow from it.
     pub(crate) fn fail(&self, failure: Failure) {
         if self.0.failure.set(failure.clone()).is_ok() {
-            error!(target: LOG_TARGET, cause = %failure, "the store stops on this node");
+            error!(cause = %failure, "the store stops on this node");
         }
     }
 

@@ -133,7 +133,7 @@ fn score(service: u64, member: MemberId) -> u64 {
 }
 
 /// `String.hashCode` of Java: over UTF-16 units, 31-based, wrapping.
-pub fn java_hash(text: &str) -> i32 {
+pub(crate) fn java_hash(text: &str) -> i32 {
     text.encode_utf16()
         .fold(0i32, |h, unit| h.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }

@@ -28,13 +28,13 @@ use crate::message::{
 pub const FORMAT: u8 = if cfg!(feature = "next-format") { 9 } else { 8 };
 /// The first format version in which an operation may be repeated for the further entries of its row. Earlier members read these
 /// bytes too, but take each repetition for a change of the row.
-pub const ENTRIES_FORMAT: u8 = 8;
+pub(crate) const ENTRIES_FORMAT: u8 = 8;
 /// The first format version in which forwarded writes can share a request.
 pub const BATCH_FORMAT: u8 = 7;
 /// The first format version that has mirrored rows.
 pub const MIRROR_FORMAT: u8 = 6;
 /// The first format version in which writes travel with their provenance.
-pub const PROVENANCE_FORMAT: u8 = 5;
+pub(crate) const PROVENANCE_FORMAT: u8 = 5;
 /// Versions that the release before version 1 has used for other messages. They are never spoken again.
 const RETIRED: RangeInclusive<u8> = 2..=4;
 /// The oldest format version that this code speaks. Messages are written in it as long as neither side knows what the
@@ -44,7 +44,7 @@ pub const OLDEST_FORMAT: u8 = 1;
 /// on its disk may be large: it took rows of up to 16 MiB, and such a row still fits into a message.
 pub const MAX_BODY: usize = (16 << 20) + (64 << 10);
 /// Bodies from this size on are deflated, in bytes.
-pub const DEFLATE_FROM: usize = 4 << 10;
+pub(crate) const DEFLATE_FROM: usize = 4 << 10;
 /// The same for frames of the log. Clients wait for the smaller ones; a larger one is a backlog, as on a slow link.
 const DEFLATE_LOG_FROM: usize = 64 << 10;
 /// First size of the buffer of a message, in bytes. Most messages fit.

@@ -25,7 +25,6 @@ pub mod disk_format;
 mod engine;
 mod epoch;
 mod faults;
-mod former_names;
 mod hold_down;
 mod lifecycle;
 mod links;
@@ -42,8 +41,6 @@ pub use config::{DistroConfig, LOG_BYTES, ROWS_AT_A_TIME};
 pub use engine::Engine;
 pub use engine::changes::LacksSelf;
 pub use faults::{Fault, Faults};
-#[doc(hidden)]
-pub use former_names::*;
 pub use lifecycle::{ServingSource, Stage};
 pub use links::LinkError;
 pub use links::inbound::LinkId;

@@ -16,10 +16,6 @@ use crate::pattern_watches::told::FuzzyMessage;
 use crate::persistent::probes::Probe;
 use crate::request::{ConnectionId, UdpTarget, WriteDone};
 
-/// The name in release 0.4.0.
-#[doc(hidden)]
-pub use self::CorrelationId as Ticket;
-
 /// Number that the server gives to a write or a long poll. The [`Action`] that responds repeats it as `ticket`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CorrelationId(pub u64);

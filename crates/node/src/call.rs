@@ -8,10 +8,6 @@ use rollcall_core::{ConfigurationKey, ServiceKey};
 
 use crate::rights::identity::{ANONYMOUS, Identity};
 
-/// The name in release 0.4.0.
-#[doc(hidden)]
-pub use self::CallChannel as Who;
-
 /// Kind of action that a caller asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verb {

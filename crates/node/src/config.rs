@@ -121,9 +121,6 @@ pub struct NodeConfig {
     pub faults: Faults,
     /// Longest time that a ready task may wait before the process counts as too far behind; 0 for any. Default 0.
     pub busy_after: Millis,
-    /// Has no effect; released code may name it.
-    #[doc(hidden)]
-    pub request_wait: Millis,
     /// Time between two beats of an HTTP client, unless the metadata of its instance sets another. Default 5 s.
     pub beat_interval: Millis,
 }
@@ -178,7 +175,6 @@ impl NodeConfig {
             answer_budget: 64 << 20,
             faults: Faults::default(),
             busy_after: Millis(0),
-            request_wait: Millis(0),
             beat_interval: rollcall_core::model::instance::DEFAULT_BEAT_INTERVAL,
         }
     }

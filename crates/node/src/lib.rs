@@ -19,7 +19,6 @@ pub mod disk_snapshots;
 pub mod error;
 mod fallback_changes;
 pub mod fallbacks;
-mod former_names;
 mod health;
 pub mod lists;
 mod member_events;
@@ -52,8 +51,6 @@ pub use clients::CloseReason;
 pub use config::{Login, NodeConfig};
 pub use configurations::{AskedClient, Heard, ListenerStatus, Md5};
 pub use error::{MissingData, NodeError};
-#[doc(hidden)]
-pub use former_names::*;
 pub use lists::ServiceAnswer;
 pub use moving::ask_to_move::MemberLoad;
 pub use node::Node;

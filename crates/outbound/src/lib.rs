@@ -17,7 +17,6 @@ pub mod ask_members;
 pub mod compare_members;
 pub mod connect;
 mod error;
-mod former_names;
 pub mod http_client;
 pub mod nacos;
 pub mod site_client;

@@ -37,9 +37,6 @@ use url::Url;
 use crate::address_order::AddressOrder;
 use crate::http_client::UNTRUSTED;
 
-#[doc(hidden)]
-pub use crate::former_names::SiteResponse;
-
 /// Longest wait for the head of a response, and for each part of its body.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time to connect, which the addresses of a name share.

@@ -18,7 +18,6 @@ pub mod client_streams;
 pub mod disk;
 mod ended_connections;
 pub mod executor;
-mod former_names;
 pub mod health_checks;
 mod node_driver;
 mod node_reports;

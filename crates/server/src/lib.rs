@@ -7,8 +7,6 @@
 //! Before the process ends, [`shutdown::drain`] asks its clients to move to other members. `service_manager` keeps
 //! systemd informed.
 
-#[cfg(test)]
-mod former_names_tests;
 pub mod log;
 #[cfg(test)]
 mod metrics_tests;

@@ -2,8 +2,8 @@
 
 use rollcall_core::Count;
 use rollcall_platform::log::escaping::Escaped;
-use rollcall_platform::log::former_targets::with_present_targets;
 use rollcall_platform::log::levels::LogLevels;
+use rollcall_platform::log::program_target::expand_program_target;
 use rollcall_platform::log::timestamps::LogTimes;
 use rollcall_platform::metrics::Sources;
 use rollcall_settings::{Config, LogFormat};
@@ -57,7 +57,7 @@ pub fn start(config: &Config) -> Result<(Log, WorkerGuard), ParseError> {
         true => config.log_level.clone(),
         false => format!("{QUIET},{}", config.log_level),
     };
-    let filter: EnvFilter = with_present_targets(&levels).parse()?;
+    let filter: EnvFilter = expand_program_target(&levels).parse()?;
     let has_colour = rollcall_cli::wants_colour(&std::io::stderr());
     // Never wait for the reader of the log, because it may hang or be gone.
     let (writer, guard) = NonBlockingBuilder::default()

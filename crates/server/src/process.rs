@@ -314,11 +314,23 @@ impl Process {
         let application = Application::new(exec.clone(), store, peers, dns, features(config, &log_levels));
         rollcall_bridge::attach(&application);
         let ticking = ticks::start(&exec, peers_stop.clone());
-        let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
-        tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
-        let retention = retain_operator_data(application.clone(), withheld);
-        let retention = SUPERVISOR.service("the retention of operator data", retention);
-        tasks.spawn(stop.clone().run_until_cancelled_owned(retention));
+        let background = [
+            ("the ends of overrides", upkeep::run(application.clone())),
+            (
+                "the grace of sites",
+                Box::pin(sites::keep_grace(application.clone())),
+            ),
+            (
+                "the retention of operator data",
+                retain_operator_data(application.clone(), withheld),
+            ),
+        ];
+        for (name, task) in background {
+            tasks.spawn(
+                stop.clone()
+                    .run_until_cancelled_owned(SUPERVISOR.service(name, task)),
+            );
+        }
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());

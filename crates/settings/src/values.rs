@@ -55,7 +55,7 @@ fn time_up_to(text: &str, longest: &'static str, most: Millis) -> Result<Millis,
 ///
 /// # Errors
 /// The rule that the text breaks.
-pub fn positive_time(text: &str) -> Result<Millis, ValueError> {
+pub(crate) fn positive_time(text: &str) -> Result<Millis, ValueError> {
     above_zero(time(text)?)
 }
 
@@ -161,7 +161,7 @@ pub fn list(text: &str) -> Vec<String> {
 }
 
 /// True for the address of one machine. False for addresses that mean all or many machines.
-pub fn is_one_machine(ip: IpAddr) -> bool {
+pub(crate) fn is_one_machine(ip: IpAddr) -> bool {
     let ip = ip.to_canonical();
     !ip.is_unspecified() && !ip.is_multicast() && ip != IpAddr::V4(Ipv4Addr::BROADCAST)
 }

@@ -102,12 +102,8 @@ pub fn capacity_for(view: &ServiceView) -> usize {
 }
 
 /// Selects from `view` and writes the list. A long list is written while the document is sent.
-pub fn write_view(out: &mut Document, header: Header<'_>, view: &Arc<ServiceView>, healthy_only: bool) {
-    write_view_as(out, header, view, healthy_only, Coding::Plain);
-}
-
-/// Does the same. With [`Coding::Gzip`] a long list also gets the form of which [`crate::gzip::member`] makes a message.
-pub fn write_view_as(
+/// With [`Coding::Gzip`] a long list also gets the form of which [`crate::gzip::member`] makes a message.
+pub fn write_view(
     out: &mut Document,
     header: Header<'_>,
     view: &Arc<ServiceView>,
@@ -131,7 +127,7 @@ pub fn write_view_as(
     write_fields_after(out, header, reach_protection);
 }
 
-/// As [`write_hosts`], with the `coding` of [`write_view_as`].
+/// As [`write_hosts`], with the `coding` of [`write_view`].
 #[inline]
 pub fn write_hosts_as(
     out: &mut Document,

@@ -13,24 +13,6 @@ mod sites;
 mod stored_data;
 mod surface;
 
-// These modules are never run. They stop compiling when an item of the library goes or changes its signature.
-#[allow(warnings, clippy::all)]
-#[rustfmt::skip]
-#[path = "3f39ca0/library.rs"]
-mod library_of_3f39ca0;
-#[allow(warnings, clippy::all)]
-#[rustfmt::skip]
-#[path = "9cdebdb/library.rs"]
-mod library_of_9cdebdb;
-#[allow(warnings, clippy::all)]
-#[rustfmt::skip]
-#[path = "05d504f/library.rs"]
-mod library_of_05d504f;
-#[allow(warnings, clippy::all)]
-#[rustfmt::skip]
-#[path = "c73b2d3/library.rs"]
-mod library_of_c73b2d3;
-
 use std::path::{Path, PathBuf};
 
 /// The first release with a `data_dir`.

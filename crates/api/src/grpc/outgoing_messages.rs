@@ -241,7 +241,7 @@ fn push_body(push: &Push, generation: Generation, coding: Coding) -> Document {
         cache: push.cache,
         generation,
     };
-    service_info::write_view_as(&mut body, header, &push.view, false, coding);
+    service_info::write_view(&mut body, header, &push.view, false, coding);
     body.extend_from_slice(b",\"module\":\"naming\"}");
     body
 }

@@ -32,7 +32,7 @@ const SECRET: &[&str] = &[
 ];
 
 /// True for every change, except registrations, removals and beats of ephemeral instances.
-pub fn is_audited(app: &HttpApp, operation: &Operation, verb: Verb, params: &Params) -> bool {
+pub(crate) fn is_audited(app: &HttpApp, operation: &Operation, verb: Verb, params: &Params) -> bool {
     let is_daily = || operation.handler.is_daily && instance::is_ephemeral(app, params).unwrap_or(true);
     matches!(verb, Verb::Write | Verb::Remove | Verb::Operate) && !is_daily()
 }

@@ -14,7 +14,7 @@ use crate::status_codes::HttpFailure;
 
 /// The one path for consoles that the main port has only outside the context path. No Nacos has it below that path, and
 /// tools that find it there change from v1 to v3, where the default namespace has another id.
-pub const CONSOLE_STATE: &str = "/v3/console/server/state";
+pub(crate) const CONSOLE_STATE: &str = "/v3/console/server/state";
 
 /// A path with its operations.
 pub struct Route {

@@ -21,7 +21,7 @@ use sha2::{Digest, Sha256};
 use smol_str::SmolStr;
 
 /// Beginning of each machine token.
-pub const MACHINE_PREFIX: &str = "rollcall_";
+pub(crate) const MACHINE_PREFIX: &str = "rollcall_";
 
 /// Rows by their names.
 pub type Rows = BTreeMap<Key, Row>;
@@ -35,7 +35,7 @@ pub(crate) fn version(rows: &Rows) -> u64 {
 }
 
 /// The hash under which the store keeps a machine token. Tokens are random, so the hash need not be slow.
-pub fn machine_hash(token: &str) -> Secret {
+pub(crate) fn machine_hash(token: &str) -> Secret {
     Secret(URL_SAFE_NO_PAD.encode(Sha256::digest(token)))
 }
 

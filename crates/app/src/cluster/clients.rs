@@ -11,9 +11,6 @@ use crate::cluster::nodes;
 use crate::request::member_questions::{self, Question};
 use crate::request::sender::Sender;
 
-#[doc(hidden)]
-pub use crate::node_drain::{drain, end_drain};
-
 /// The share by which a member may have more clients than the mean, unless an operator names another.
 pub const USUAL_EXCESS: f64 = 0.1;
 

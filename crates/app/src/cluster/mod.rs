@@ -11,6 +11,3 @@ pub mod store;
 mod store_digests;
 
 pub use store_digests::store_digests;
-
-#[doc(hidden)]
-pub use crate::former_names::health;

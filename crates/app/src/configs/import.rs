@@ -27,9 +27,6 @@ use crate::request::error_details::Because;
 use crate::request::sender::Sender;
 use crate::request::value_rules::limit_detail;
 
-#[doc(hidden)]
-pub use crate::former_names::imports::ImportError;
-
 /// Why an import or a clone fails as a whole.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportFailure {

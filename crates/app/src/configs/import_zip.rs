@@ -11,9 +11,6 @@ use rollcall_platform::work_limit::WorkPermit;
 use crate::configs::import::{Import, ImportFailure, ImportSummary, RefusedEntry};
 use crate::request::scans::Scans;
 
-#[doc(hidden)]
-pub use crate::former_names::imports::ZipImportError;
-
 /// An upload may have one file for this many bytes that it may unpack to. A file costs about so much beside its content.
 const BYTES_PER_FILE: usize = 1_000;
 

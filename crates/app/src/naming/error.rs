@@ -8,9 +8,7 @@ use smol_str::SmolStr;
 
 use crate::request::error_details::Because;
 use crate::request::names;
-
-#[doc(hidden)]
-pub use crate::request::naming_error::NamingError;
+use crate::request::naming_error::NamingError;
 
 /// Why a record is not changed.
 #[derive(Debug, thiserror::Error)]

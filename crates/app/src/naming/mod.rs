@@ -47,6 +47,3 @@ pub(crate) mod similar_names;
 pub mod subscribers;
 mod target;
 pub mod upkeep;
-
-#[doc(hidden)]
-pub use crate::former_names::overview;

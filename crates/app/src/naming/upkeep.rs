@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use futures_util::future::join3;
+use futures_util::future::join;
 use rollcall_api_types::naming::SeriesName;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::Override;
@@ -20,7 +20,6 @@ use crate::naming::notes::Note;
 use crate::naming::override_changes::end_target;
 use crate::naming::target::Target;
 use crate::naming::{dismissal, followed_values};
-use crate::sites::polls;
 
 /// Time between two looks at the notes with an end.
 const ROUND: Duration = Duration::from_millis(500);
@@ -81,8 +80,7 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 sleep(SAMPLE_PERIOD).await;
             }
         };
-        // Programs written against a release start only this task. Without the grace, their nodes would never vouch for lists.
-        join3(ending, sampling, polls::keep_grace(&app)).await;
+        join(ending, sampling).await;
     })
 }
 

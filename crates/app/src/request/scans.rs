@@ -16,7 +16,7 @@ const SCANS: u32 = 4;
 const PAGES: u32 = 2;
 
 /// Time after which a page ends, even if it is short.
-pub const PAGE_TIME: Duration = Duration::from_millis(200);
+pub(crate) const PAGE_TIME: Duration = Duration::from_millis(200);
 
 /// Runs a limited number of scans at a time. Clones share the limit.
 #[derive(Clone)]

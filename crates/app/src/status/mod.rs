@@ -42,6 +42,3 @@ mod store_report;
 pub use capacity::measure_capacity;
 pub use health::{Survey, survey};
 pub use overview::coded_overview;
-
-#[doc(hidden)]
-pub use crate::former_names::status::overview;

@@ -11,7 +11,7 @@ use crate::parts::table_numbers::NOTICES;
 use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
 
 /// Number of notices that are kept. It decides what commands do, so it is the same in all versions.
-pub const MAX_NOTICES: u64 = 10_000;
+pub(crate) const MAX_NOTICES: u64 = 10_000;
 
 /// Key of the row with the number of notices. It follows all of them.
 const COUNT: [u8; 9] = [u8::MAX; 9];

@@ -4,7 +4,7 @@
 use crate::clock::Millis;
 
 /// Width of a slot, and the longest delay of an entry.
-pub const SLOT: Millis = Millis(250);
+pub(crate) const SLOT: Millis = Millis(250);
 /// Number of slots in the wheel. Entries that are due after more than one turn come up early, and the caller puts them
 /// back.
 const N_SLOTS: u64 = 256;

@@ -18,9 +18,9 @@ pub const DEFAULT_DELETE_TIMEOUT: Millis = Millis(30_000);
 /// Metadata key: beat interval in milliseconds.
 pub const KEY_BEAT_INTERVAL: &str = "preserved.heart.beat.interval";
 /// Metadata key: time without a beat in milliseconds after which an instance is unhealthy.
-pub const KEY_BEAT_TIMEOUT: &str = "preserved.heart.beat.timeout";
+pub(crate) const KEY_BEAT_TIMEOUT: &str = "preserved.heart.beat.timeout";
 /// Metadata key: time without a beat in milliseconds after which an instance is removed.
-pub const KEY_DELETE_TIMEOUT: &str = "preserved.ip.delete.timeout";
+pub(crate) const KEY_DELETE_TIMEOUT: &str = "preserved.ip.delete.timeout";
 /// Metadata key: rule for instance ids. Only `simple` is supported.
 pub const KEY_ID_GENERATOR: &str = "preserved.instance.id.generator";
 

@@ -21,11 +21,11 @@ pub const MAX_SERVICE: usize = 512;
 /// Longest group.
 pub const MAX_GROUP: usize = 128;
 /// Longest data id of a configuration.
-pub const MAX_DATA_ID: usize = 256;
+pub(crate) const MAX_DATA_ID: usize = 256;
 /// Longest cluster name.
-pub const MAX_CLUSTER: usize = 64;
+pub(crate) const MAX_CLUSTER: usize = 64;
 /// Longest address or host name.
-pub const MAX_IP: usize = 128;
+pub(crate) const MAX_IP: usize = 128;
 /// Largest sum of the lengths of all metadata keys and values, unless configured.
 pub const MAX_METADATA: usize = 1024;
 /// Name of the parameter in errors about metadata.

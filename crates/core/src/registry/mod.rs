@@ -44,7 +44,6 @@ mod empty_list_guard;
 mod entry_ops;
 mod event_recording;
 mod flagged_queue;
-mod former_names;
 mod further_entries;
 mod held_lists;
 mod host_texts;
@@ -103,8 +102,6 @@ pub use digest::{Digests, root_of};
 pub use distinct_addresses::needs_distinct_addresses;
 pub use drain_record::{DrainRecord, NOTES_GROUP};
 pub use entry_ops::OpWithEntries;
-#[doc(hidden)]
-pub use former_names::*;
 pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
 pub use inspection::{RowDetails, RowOverride, ServiceStatus};

@@ -192,12 +192,6 @@ impl Service {
     pub(crate) fn set_view(&self, view: ServiceView) {
         self.view.store(Arc::new(view));
     }
-
-    /// See [`RefTime::of`].
-    #[deprecated(note = "`Registry::read` takes a list and its time in one step")]
-    pub fn ref_time(&self, version: u64, wall: Millis) -> Millis {
-        self.reading.lock().ref_time.of(version, wall)
-    }
 }
 
 impl Rows {

@@ -18,10 +18,6 @@ use crate::codec::{self, CodecError};
 use crate::message::Op;
 use crate::message::convert::row_op;
 
-/// The name in release 0.4.0.
-#[doc(hidden)]
-pub use self::DiskSnapshotPart as CopyPart;
-
 /// The version that is written.
 pub const KEPT_VERSION: u8 = 1;
 /// All versions that are read.

@@ -17,10 +17,6 @@ use crate::context::NodeContext;
 use crate::operators::status::ServerStatus;
 use crate::turn::Turn;
 
-/// The name in release 0.4.0.
-#[doc(hidden)]
-pub use self::EffectiveSwitches as Heeded;
-
 /// Whether nodes push changed lists to subscribers.
 pub const PUSH_ENABLED: &str = "pushEnabled";
 /// Time between two beats of a client, in milliseconds.
@@ -39,7 +35,7 @@ pub const OVERRIDDEN_SERVER_STATUS: &str = "overriddenServerStatus";
 pub const LIMITED_URL_MAP: &str = "limitedUrlMap";
 
 /// Default of [`PUSH_CACHE_MILLIS`].
-pub const DEFAULT_PUSH_CACHE: Millis = Millis(10_000);
+pub(crate) const DEFAULT_PUSH_CACHE: Millis = Millis(10_000);
 
 /// Values of the switches that this node obeys.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use rollcall_consensus::{Listed, Store};
+use rollcall_consensus::{ConfiguredMembers, Store};
 use rollcall_net::sockets::Dialer;
 use rollcall_node::{MemberState, MemberStatus};
 use rollcall_outbound::address_server::{AddressServer, AskError};
@@ -278,7 +278,7 @@ impl MemberList {
                         }
                     }
                 }
-                store.set_listed(Listed {
+                store.set_listed(ConfiguredMembers {
                     without_self,
                     ..listed(&self.members, &self.source)
                 });

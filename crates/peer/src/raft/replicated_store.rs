@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use rollcall_consensus::{
-    Failure, LOG_GROWTH, Listed, OpenError, Role, SendError, Sending, Settings, Status, Store,
+    ConfiguredMembers, Failure, LOG_GROWTH, OpenError, Role, SendError, Sending, Settings, Status, Store,
     StoreProblemKind, Transport,
 };
 use rollcall_core::Count;
@@ -199,8 +199,8 @@ async fn open(
 
 /// The member list for the store. Only a file or a setting may remove a member of the store: a name server may forget one
 /// for a while.
-pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> Listed {
-    Listed {
+pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> ConfiguredMembers {
+    ConfiguredMembers {
         members: members.iter().map(SmolStr::to_string).collect(),
         is_binding: matches!(source, MemberSource::Fixed | MemberSource::File(_)),
         without_self: None,

@@ -7,16 +7,16 @@ use parking_lot::Mutex;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::{EnvFilter, reload};
 
-use super::former_targets::{PROGRAM, with_present_targets};
+use super::program_target::{PROGRAM, expand_program_target};
 
 /// Names that tools for Nacos use for parts of a server, with the modules of this server.
 const KNOWN: [(&str, &str); 6] = [
     ("ROOT", PROGRAM),
     ("naming-main", PROGRAM),
-    ("naming-push", "rollcall_server::udp"),
-    ("naming-distro", "rollcall_server::peer"),
-    ("core-distro", "rollcall_server::peer"),
-    ("core-cluster", "rollcall_server::peer"),
+    ("naming-push", "rollcall_runtime::udp_push"),
+    ("naming-distro", "rollcall_peer"),
+    ("core-distro", "rollcall_peer"),
+    ("core-cluster", "rollcall_peer"),
 ];
 /// Start of the names of all modules of Rollcall.
 const OWN: &str = "rollcall_";
@@ -125,7 +125,7 @@ impl LogLevels {
     }
 
     fn filter(&self, set: &BTreeMap<String, &'static str>) -> Result<EnvFilter, ParseError> {
-        with_present_targets(&self.text_with(set)).parse()
+        expand_program_target(&self.text_with(set)).parse()
     }
 }
 
@@ -150,10 +150,10 @@ mod tests {
     fn each_part_has_the_level_that_was_set_last() {
         let (levels, applied) = levels();
         levels.set("naming-main", "DEBUG").unwrap();
-        levels.set("rollcall_server::udp", "trace").unwrap();
+        levels.set("rollcall_runtime::udp_push", "trace").unwrap();
         levels.set("naming-main", "warn").unwrap();
         let last = applied.lock().last().unwrap().clone();
-        for part in ["info", "rollcall_server=warn", "rollcall_server::udp=trace"] {
+        for part in ["info", "rollcall_server=warn", "rollcall_runtime::udp_push=trace"] {
             assert!(last.contains(part), "{last}");
         }
         assert!(!last.contains("debug"), "{last}");

@@ -26,11 +26,5 @@ mod tombstone_purge;
 
 pub use self::operator_data_error::OperatorDataError;
 
-/// The names in release 0.4.0.
-#[doc(hidden)]
-pub mod ephemeral_copy {
-    pub use crate::disk::snapshot::DiskSnapshot as EphemeralCopy;
-}
-
 #[cfg(test)]
 mod tests;

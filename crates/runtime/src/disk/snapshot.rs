@@ -17,8 +17,6 @@ use crate::disk::snapshot_files::DiskSnapshotFiles;
 use crate::disk::snapshot_format::DiskSnapshotError;
 use crate::node_driver::NodeDriver;
 
-/// Log filters of operators name this target, so it does not follow the name of the module.
-const LOG_TARGET: &str = "rollcall_runtime::disk::ephemeral_copy";
 /// Longest time to write a snapshot. After this time, the disk hangs or is far too slow.
 const WRITE_TIMEOUT: Millis = Millis::secs(30);
 
@@ -103,7 +101,6 @@ impl DiskSnapshot {
             Ok(size) => {
                 if had_failed {
                     info!(
-                        target: LOG_TARGET,
                         file = %self.path.display(),
                         "the copy of ephemeral instances is written again"
                     );
@@ -115,7 +112,6 @@ impl DiskSnapshot {
                 self.failures.add();
                 if !had_failed {
                     warn!(
-                        target: LOG_TARGET,
                         file = %self.path.display(),
                         %error,
                         "the copy of ephemeral instances cannot be written"
@@ -140,20 +136,18 @@ impl DiskSnapshot {
         match self.hand_in(exec) {
             Ok(n_parts) => {
                 info!(
-                    target: LOG_TARGET,
                     %file,
                     n_parts,
                     "cold start: offering the instances of the copy until their clients return"
                 )
             }
             Err(DiskSnapshotError::Io(error)) if error.kind() == io::ErrorKind::NotFound => {
-                info!(target: LOG_TARGET, %file, "cold start without a copy of ephemeral instances");
+                info!(%file, "cold start without a copy of ephemeral instances");
                 if self.is_first_run {
                     return exec.with_node(|node, turn| node.copies.has_never_run(turn));
                 }
             }
             Err(error) => warn!(
-                target: LOG_TARGET,
                 %file,
                 %error,
                 "cold start: the copy of ephemeral instances is not used"

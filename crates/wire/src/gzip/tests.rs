@@ -46,7 +46,7 @@ fn read_both(
 ) -> Option<(usize, usize)> {
     let [both, plain] = [Coding::Gzip, Coding::Plain].map(|coding| {
         let mut document = Document::from(around.to_vec());
-        service_info::write_view_as(&mut document, header, view, healthy_only, coding);
+        service_info::write_view(&mut document, header, view, healthy_only, coding);
         document.extend_from_slice(around);
         document.prepend(b"frame");
         document
@@ -172,7 +172,7 @@ fn a_member_keeps_no_view_and_names_the_long_text_that_it_keeps() {
         vec![("id", (0..500).map(|_| random.alphanumeric()).collect())]
     });
     let mut document = Document::default();
-    service_info::write_view_as(&mut document, header(None), &view, false, Coding::Gzip);
+    service_info::write_view(&mut document, header(None), &view, false, Coding::Gzip);
     let compressed = member(&document, 0).unwrap();
     drop(document);
     assert_eq!(Arc::strong_count(&view), 1);
@@ -187,7 +187,7 @@ fn a_member_keeps_no_view_and_names_the_long_text_that_it_keeps() {
 fn the_decoder_of_these_tests_is_strict() {
     let mut document = Document::default();
     let view = typical(100, |_| Vec::new());
-    service_info::write_view_as(&mut document, header(None), &view, false, Coding::Gzip);
+    service_info::write_view(&mut document, header(None), &view, false, Coding::Gzip);
     let good = member(&document, 0).unwrap().into_bytes().to_vec();
     assert!(unpacked(&good).is_ok());
     for from_end in [8, 4] {

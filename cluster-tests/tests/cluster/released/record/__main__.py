@@ -2,7 +2,7 @@
 
     python cluster-tests/tests/cluster/released/record PROGRAM SOURCES FOLDER
 
-PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
+PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`
 and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip`, `client.rs`
 and the folders `guarded`, `level_8` and `sites` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
@@ -18,7 +18,6 @@ from client_library import client_check
 from every_kind import fill
 from guarded import KEYS, fill_guarded
 from level_8 import fill_level_8, has_level_8, list_members
-from library import library_check
 from neighbours import serve_all
 from node import HOST, Node
 from sites import fill_sites
@@ -64,7 +63,6 @@ def record_sites(program: Path, home: Path, folder: Path) -> None:
 
 def main(program: Path, sources: Path, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "library.rs").write_text(library_check(sources / "cluster-tests/src"), encoding="utf-8")
     if (client := sources / "crates/client/src").exists():
         (folder / "client.rs").write_text(client_check(client), encoding="utf-8")
     serve_all()

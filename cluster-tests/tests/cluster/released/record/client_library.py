@@ -1,10 +1,10 @@
-"""As `library.py`, for the documented items of `rollcall-client`. Also covers their traits and the fields of their variants."""
+"""Writes Rust that uses the documented items of `rollcall-client`, with their traits and the fields of their variants."""
 
 import re
 from collections.abc import Iterator
 from pathlib import Path
 
-from library import code_of, imports, items, needed_imports
+from rust_items import code_of, imports, items, needed_imports
 
 BOTH = re.MULTILINE | re.DOTALL
 DERIVED = {"Debug": "std::fmt::Debug", "Hash": "std::hash::Hash", "thiserror::Error": "std::error::Error"}

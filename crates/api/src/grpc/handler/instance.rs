@@ -39,7 +39,7 @@ pub const REGISTERED: Bytes = Bytes::from_static(
 );
 
 /// The answer to a removal.
-pub const DEREGISTERED: Bytes = Bytes::from_static(
+pub(crate) const DEREGISTERED: Bytes = Bytes::from_static(
     b"{\"resultCode\":200,\"errorCode\":0,\"type\":\"deregisterInstance\",\"success\":true}",
 );
 
@@ -110,7 +110,11 @@ impl<'a> Request<'a> for InstanceRequest<'a> {
 }
 
 /// Replies with `body` when the deregistration is complete.
-pub fn reply_when_removed(context: &Context<'_>, pending: Option<PendingRemoval>, body: Document) -> Reply {
+pub(crate) fn reply_when_removed(
+    context: &Context<'_>,
+    pending: Option<PendingRemoval>,
+    body: Document,
+) -> Reply {
     let Some(pending) = pending else {
         return Reply::Body(body);
     };

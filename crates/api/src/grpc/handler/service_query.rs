@@ -83,7 +83,7 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
         match answer {
             Some(answer) => {
                 header.last_ref_time = answer.last_ref_time;
-                service_info::write_view_as(&mut out, header, &answer.view, self.healthy_only.0, coding);
+                service_info::write_view(&mut out, header, &answer.view, self.healthy_only.0, coding);
             }
             None => service_info::write_empty(&mut out, header),
         }

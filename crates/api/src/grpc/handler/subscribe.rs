@@ -84,7 +84,7 @@ impl<'a> Request<'a> for SubscribeServiceRequest<'a> {
             cache: answer.cache,
             generation: context.connection.generation,
         };
-        service_info::write_view_as(&mut out, header, &answer.view, false, coding);
+        service_info::write_view(&mut out, header, &answer.view, false, coding);
         out.extend_from_slice(OK_TAIL);
         Ok(out)
     }

@@ -186,7 +186,7 @@ pub fn encrypted_key(release: &Release) -> Option<&str> {
 
 /// Names the character set in an answer of v1 about configurations, as Nacos does. An answer without a type is JSON there,
 /// even if it is a text.
-pub fn complete_content_type(headers: &mut HeaderMap) {
+pub(crate) fn complete_content_type(headers: &mut HeaderMap) {
     let named = headers.get(CONTENT_TYPE).and_then(|named| named.to_str().ok());
     let named = named.unwrap_or("application/json");
     if !named.contains("charset")

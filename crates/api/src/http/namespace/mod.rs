@@ -158,7 +158,7 @@ fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`create`].
-pub fn create_with(
+pub(crate) fn create_with(
     app: &HttpApp,
     params: &Params,
     id_name: &str,

@@ -272,7 +272,7 @@ fn result(code: Code, message: &str, data: Option<&str>) -> Vec<u8> {
 }
 
 /// The response to a method that the path does not have. `allowed` lists the methods of the path.
-pub fn method_not_allowed(
+pub(crate) fn method_not_allowed(
     allowed: &str,
     method: &str,
     api: Api,

@@ -38,7 +38,7 @@ impl Caller {
 }
 
 /// The address of the sender of a request, as [`CallerAddress::nearest`].
-pub fn nearest_address(parts: &Parts) -> IpAddr {
+pub(crate) fn nearest_address(parts: &Parts) -> IpAddr {
     address_of(parts).nearest()
 }
 

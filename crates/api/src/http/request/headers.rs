@@ -78,13 +78,3 @@ pub fn agent(headers: &HeaderMap) -> &[u8] {
         .or_else(|| headers.get(&CLIENT_VERSION))
         .map_or(&[], HeaderValue::as_bytes)
 }
-
-/// The items of a header that is a list with commas, over all its lines, from the last to the first.
-pub fn items_from_last<'a>(headers: &'a HeaderMap, name: &'static str) -> impl Iterator<Item = &'a [u8]> {
-    let lines = headers.get_all(HeaderName::from_static(name)).iter().rev();
-    lines.flat_map(|line| {
-        line.as_bytes()
-            .rsplit(|byte| *byte == b',')
-            .map(<[u8]>::trim_ascii)
-    })
-}

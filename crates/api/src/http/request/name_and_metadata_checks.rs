@@ -130,7 +130,7 @@ impl Params {
 ///
 /// # Errors
 /// 400 when the name has another form.
-pub fn split_grouped(service: &str) -> Result<(&str, &str), HttpFailure> {
+pub(crate) fn split_grouped(service: &str) -> Result<(&str, &str), HttpFailure> {
     let refuse = |text: &str| HttpFailure::invalid(format!("Param 'serviceName' is illegal, {text}"));
     let parts = service.split_once(GROUP_SEPARATOR);
     // Refuse names of separators only, because Nacos splits the text and drops empty parts at the end.

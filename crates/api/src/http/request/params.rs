@@ -408,7 +408,7 @@ fn parse_boolean(name: &str, value: &str, true_words: &[&str]) -> Result<bool, H
 ///
 /// # Errors
 /// 400 for another form.
-pub fn parse_metadata(text: &str) -> Result<Metadata, HttpFailure> {
+pub(crate) fn parse_metadata(text: &str) -> Result<Metadata, HttpFailure> {
     if let Ok(Some(pairs)) = serde_json::from_str::<Option<Pairs>>(text) {
         return Ok(pairs.into_metadata());
     }

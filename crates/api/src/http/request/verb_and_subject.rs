@@ -60,11 +60,11 @@ pub(crate) const RENEW: VerbRule = VerbRule::Always(Verb::Renew);
 /// Waits for a change.
 pub const WAIT: VerbRule = VerbRule::Always(Verb::Subscribe);
 /// Deletes something.
-pub const REMOVE: VerbRule = VerbRule::Always(Verb::Remove);
+pub(crate) const REMOVE: VerbRule = VerbRule::Always(Verb::Remove);
 /// Changes how the node or its cluster behaves.
 pub const OPERATE: VerbRule = VerbRule::Always(Verb::Operate);
 /// Logs in.
-pub const LOG_IN: VerbRule = VerbRule::Always(Verb::Connect);
+pub(crate) const LOG_IN: VerbRule = VerbRule::Always(Verb::Connect);
 
 /// The node or its cluster.
 pub const CLUSTER: SubjectRule = SubjectRule::Always(Subject::Cluster, "cluster");
@@ -81,19 +81,19 @@ pub const NAMESPACES: SubjectRule = SubjectRule::Always(Subject::Namespaces, "na
 /// Services of one namespace. The handler must filter them.
 pub const SERVICES: SubjectRule = SubjectRule::Services;
 /// Services of the namespace in `namespaceId`, or of all. The handler must filter them.
-pub const ANY_SERVICES: SubjectRule = SubjectRule::FirstOf(&[
+pub(crate) const ANY_SERVICES: SubjectRule = SubjectRule::FirstOf(&[
     SERVICES,
     SubjectRule::Always(Subject::Services(None), "all services"),
 ]);
 /// Configurations of one namespace. The handler must filter them.
 pub const CONFIGURATIONS: SubjectRule = SubjectRule::Configurations;
 /// Configurations of any namespace. The handler must filter them.
-pub const ANY_CONFIGURATIONS: SubjectRule =
+pub(crate) const ANY_CONFIGURATIONS: SubjectRule =
     SubjectRule::Always(Subject::Configurations(None), "all configurations");
 /// One MCP server.
-pub const MCP_SERVER: SubjectRule = SubjectRule::Ai(Some("mcpName"));
+pub(crate) const MCP_SERVER: SubjectRule = SubjectRule::Ai(Some("mcpName"));
 /// One agent.
-pub const AGENT: SubjectRule = SubjectRule::Ai(Some("agentName"));
+pub(crate) const AGENT: SubjectRule = SubjectRule::Ai(Some("agentName"));
 /// One prompt.
 pub(crate) const PROMPT: SubjectRule = SubjectRule::Ai(Some("promptKey"));
 /// One skill, as the admin paths name it.
@@ -101,11 +101,11 @@ pub(crate) const SKILL: SubjectRule = SubjectRule::Ai(Some("skillName"));
 /// One skill, as a download names it.
 pub(crate) const SKILL_BY_NAME: SubjectRule = SubjectRule::Ai(Some("name"));
 /// MCP servers, agents, prompts or skills of one namespace. The handler must filter them.
-pub const AI_RESOURCES: SubjectRule = SubjectRule::Ai(None);
+pub(crate) const AI_RESOURCES: SubjectRule = SubjectRule::Ai(None);
 /// One service.
 pub const SERVICE: SubjectRule = SubjectRule::Service;
 /// One service, named by `key`.
-pub const SERVICE_BY_KEY: SubjectRule = SubjectRule::ServiceByKey;
+pub(crate) const SERVICE_BY_KEY: SubjectRule = SubjectRule::ServiceByKey;
 /// One configuration.
 pub const CONFIGURATION: SubjectRule = SubjectRule::Configuration;
 /// Many configurations when a parameter such as `search` says so, or else one.
@@ -113,20 +113,20 @@ pub const ONE_OR_MANY: SubjectRule = SubjectRule::FirstOf(&[CONFIGURATIONS, CONF
 /// The target of a clone. The handler must check each original and each copy.
 pub const CLONE_TARGET: SubjectRule = SubjectRule::CloneTarget(configs::transfer::clone_target);
 /// The same at the path for consoles.
-pub const CONSOLE_CLONE_TARGET: SubjectRule =
+pub(crate) const CONSOLE_CLONE_TARGET: SubjectRule =
     SubjectRule::CloneTarget(configs::transfer::console_clone_target);
 /// [`CLONE_TARGET`] with `clone=true`, or else [`ONE_OR_MANY`].
-pub const CLONED_OR_PUBLISHED: SubjectRule = SubjectRule::FirstOf(&[CLONE_TARGET, ONE_OR_MANY]);
+pub(crate) const CLONED_OR_PUBLISHED: SubjectRule = SubjectRule::FirstOf(&[CLONE_TARGET, ONE_OR_MANY]);
 /// The namespace in `namespaceId`, or the default one.
 pub const NAMESPACE: SubjectRule = SubjectRule::Namespace("namespaceId");
 /// The namespace in `customNamespaceId`.
-pub const CUSTOM_NAMESPACE: SubjectRule = SubjectRule::Namespace("customNamespaceId");
+pub(crate) const CUSTOM_NAMESPACE: SubjectRule = SubjectRule::Namespace("customNamespaceId");
 /// The namespace in `namespace`.
-pub const NAMED_NAMESPACE: SubjectRule = SubjectRule::Namespace("namespace");
+pub(crate) const NAMED_NAMESPACE: SubjectRule = SubjectRule::Namespace("namespace");
 /// The service in `serviceName`, or all.
-pub const SERVICE_OR_ALL: SubjectRule = SubjectRule::FirstOf(&[SERVICE, CLUSTER]);
+pub(crate) const SERVICE_OR_ALL: SubjectRule = SubjectRule::FirstOf(&[SERVICE, CLUSTER]);
 /// The service in `serviceName`, or a whole namespace.
-pub const SERVICE_OR_NAMESPACE: SubjectRule = SubjectRule::FirstOf(&[SERVICE, NAMESPACE]);
+pub(crate) const SERVICE_OR_NAMESPACE: SubjectRule = SubjectRule::FirstOf(&[SERVICE, NAMESPACE]);
 
 impl VerbRule {
     /// All verbs that requests can have.

@@ -14,4 +14,5 @@ pub(crate) use polling::follow_rows;
 pub(crate) use probing::{check_url, probe};
 pub use responses::{Accepted, EncodedLists, respond_to_poll, respond_to_reader};
 pub(crate) use source::shown_state;
-pub(crate) use vouching::{GraceLeft, keep_grace};
+pub(crate) use vouching::GraceLeft;
+pub use vouching::keep_grace;

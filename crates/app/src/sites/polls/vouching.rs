@@ -70,7 +70,8 @@ impl Question for GraceLeft {
 
 /// Takes over a grace period that runs at other members, as a restart must not shorten it. Then lets one follow each import,
 /// before which providers may have had no accounts. Runs until it is dropped.
-pub(crate) async fn keep_grace(app: &Application) {
+pub async fn keep_grace(app: Application) {
+    let app = &app;
     let (exec, grace_end) = (app.executor(), &app.site_polls().grace_end);
     while !exec.node().is_ready() {
         sleep(RETRY_INTERVAL).await;
@@ -129,15 +130,13 @@ mod tests {
     use tokio::time::timeout;
 
     use super::*;
-    use crate::naming::upkeep;
 
-    /// A program written against 0.6.0 starts no other task for it.
     #[tokio::test(start_paused = true)]
-    async fn a_node_that_runs_only_the_upkeep_comes_to_vouch_for_its_lists() {
+    async fn a_node_comes_to_vouch_for_its_lists() {
         let (address, clock) = ("127.0.0.1:8848", Clock::start());
         let node = Node::new(NodeConfig::new(address, &[address], 1), 1, clock.now());
         let app = Application::alone(Executor::new(Arc::new(node), clock, None));
-        tokio::spawn(upkeep::run(app.clone()));
+        tokio::spawn(keep_grace(app.clone()));
         let vouching = async {
             while doubt(&app).is_some() {
                 app.executor().with_node(|node, turn| node.tick(turn));

@@ -10,7 +10,7 @@ use crate::parts::table_numbers::{CLOSED_PROPOSALS, PROPOSAL_TEXTS};
 use crate::tables::{RowChange, Tables};
 
 /// Largest number of closed proposals. It decides what commands do, so it is the same in all versions.
-pub const MAX_CLOSED: usize = 1_000;
+pub(crate) const MAX_CLOSED: usize = 1_000;
 
 /// How a proposal has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

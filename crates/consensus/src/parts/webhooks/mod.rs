@@ -28,11 +28,11 @@ use crate::parts::users::Secret;
 /// Largest number of webhooks.
 pub const MAX_WEBHOOKS: usize = 64;
 /// Largest number of messages that wait for one webhook.
-pub const MAX_QUEUED: u64 = 10_000;
+pub(crate) const MAX_QUEUED: u64 = 10_000;
 /// Largest size of their bodies, in bytes.
-pub const MAX_QUEUED_BYTES: u64 = 16 << 20;
+pub(crate) const MAX_QUEUED_BYTES: u64 = 16 << 20;
 /// Number of attempts that are kept for one webhook.
-pub const N_ATTEMPTS: usize = 20;
+pub(crate) const N_ATTEMPTS: usize = 20;
 
 /// A change of webhooks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -159,7 +159,7 @@ impl ListenContext<'_> {
 }
 
 /// Reads an MD5 in hexadecimal digits.
-pub fn read_md5(text: &str) -> Md5 {
+pub(crate) fn read_md5(text: &str) -> Md5 {
     let digits = (text.len() == 32).then(|| u128::from_str_radix(text, 16).ok());
     digits.flatten().map(u128::to_be_bytes)
 }

@@ -293,7 +293,7 @@ pub(crate) fn list(
     let coding = app.compression().of_agent(params.gzip_agent(), &answer.view);
     let reply = Reply::data(params.api(), |out| {
         out.reserve(service_info::capacity_for(&answer.view));
-        service_info::write_view_as(out, header, &answer.view, healthy_only, coding);
+        service_info::write_view(out, header, &answer.view, healthy_only, coding);
     });
     Ok(reply.shortest(app.compression()))
 }
