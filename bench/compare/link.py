@@ -45,7 +45,7 @@ def _namespaces() -> Iterator[tuple[str, str]]:
 def behind_link(server: Server, scratch: Path) -> Iterator[tuple[list[str], list[str]]]:
     """Starts a node of Rollcall. Yields the words before `regload`, and the arguments by which it finds the node."""
     with _namespaces() as (of_node, of_load), tempfile.TemporaryDirectory(dir=scratch) as directory:
-        command = server.command.replace("--bind 127.0.0.1", f"--bind {NODE_IP}")
+        command = server.command.replace("--bind 127.0.0.1", f"--bind {NODE_IP} --auth off")
         inside = replace(server, command=f"exec ip netns exec {of_node} bash -c {shlex.quote(command)}")
         node = Process(inside, PORT, Path(directory), scratch / "bench-server.log", {})
         node.start()

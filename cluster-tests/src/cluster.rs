@@ -251,6 +251,10 @@ impl ClusterBuilder {
                 .filter(|(node, _)| *node == i)
                 .flat_map(|(_, f)| f.clone()),
         );
+        // Beyond loopback, a node must be told whether callers log in.
+        if (self.bind.is_some() || !places[i].ip.is_loopback()) && !args.iter().any(|arg| arg == "--auth") {
+            args.extend(["--auth", "off"].map(String::from));
+        }
         Ok(args)
     }
 }

@@ -7,6 +7,7 @@
 //! Before the process ends, [`shutdown::drain`] asks its clients to move to other members. `service_manager` keeps
 //! systemd informed.
 
+mod client_app;
 pub mod log;
 #[cfg(test)]
 mod metrics_tests;

@@ -4,9 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rollcall_api::grpc_or_http::{ClientApp, ClientLimits};
-use rollcall_api::http::app::{HttpApp, HttpSettings};
-use rollcall_api::http::request::cors_and_csrf::BrowserRules;
 use rollcall_app::application::{self, Application, FeatureSettings};
 use rollcall_app::naming::upkeep;
 use rollcall_app::sites;
@@ -14,6 +11,7 @@ use rollcall_app::startup::{answer_questions, follow_store, retain_operator_data
 use rollcall_app::webhooks;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
+use rollcall_core::registry::RowOp;
 use rollcall_net::caller_address::TrustedProxies;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::proxy_protocol::RefusedHeaders;
@@ -31,19 +29,22 @@ use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::disk::operator_data::{KeptData, OperatorDataFile};
 use rollcall_runtime::disk::snapshot::DiskSnapshot;
+use rollcall_runtime::disk::tenure::Tenure;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
 use rollcall_runtime::ticks;
 use rollcall_runtime::udp_push::Udp;
+use rollcall_settings::address::host;
 use rollcall_settings::data_dir_names::{FileNames, StrangeData};
-use rollcall_settings::{ClientPort, Config, TokenPlace, address, operator_token};
+use rollcall_settings::{ClientPort, Config, operator_token};
 use smol_str::SmolStr;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::{error, info, warn};
 
+use crate::client_app::client_app;
 use crate::log::Log;
 use crate::ports;
 pub use crate::ports::Sockets;
@@ -209,6 +210,21 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
     info!("ended");
 }
 
+/// The background work that a simulated node needs too.
+fn upkeep_tasks(
+    app: &Application,
+    withheld: Option<(Tenure, Vec<RowOp>)>,
+) -> [(&'static str, impl Future<Output = ()> + use<>); 3] {
+    [
+        ("the ends of overrides", upkeep::run(app.clone())),
+        ("the grace of sites", Box::pin(sites::keep_grace(app.clone()))),
+        (
+            "the retention of operator data",
+            retain_operator_data(app.clone(), withheld),
+        ),
+    ]
+}
+
 /// Starts the background work of the features.
 fn start_services(app: &Application, stop: &CancellationToken) {
     for (name, work) in [
@@ -314,21 +330,10 @@ impl Process {
         let application = Application::new(exec.clone(), store, peers, dns, features(config, &log_levels));
         rollcall_bridge::attach(&application);
         let ticking = ticks::start(&exec, peers_stop.clone());
-        let background = [
-            ("the ends of overrides", upkeep::run(application.clone())),
-            (
-                "the grace of sites",
-                Box::pin(sites::keep_grace(application.clone())),
-            ),
-            (
-                "the retention of operator data",
-                retain_operator_data(application.clone(), withheld),
-            ),
-        ];
-        for (name, task) in background {
+        for (name, work) in upkeep_tasks(&application, withheld) {
             tasks.spawn(
                 stop.clone()
-                    .run_until_cancelled_owned(SUPERVISOR.service(name, task)),
+                    .run_until_cancelled_owned(SUPERVISOR.service(name, work)),
             );
         }
         let app = client_app(config, &application, log_levels);
@@ -444,42 +449,6 @@ fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
         events: config.events.clone(),
         webhooks: config.webhooks.clone(),
     }
-}
-
-fn client_app(config: &Config, application: &Application, log_levels: Arc<LogLevels>) -> ClientApp {
-    let http = HttpApp::with_compression(
-        application.clone(),
-        HttpSettings {
-            context_path: config.context_path.clone(),
-            console_context_path: config
-                .console
-                .as_ref()
-                .map_or_else(String::new, |c| c.context_path.clone()),
-            body_limit: config.message_limit,
-            metadata_limit: config.node.metadata_limit,
-            cluster_name: config.node.cluster_name.clone(),
-            main_port: config.port,
-            log_levels,
-            has_web_console: config.has_web_console,
-            browser_rules: BrowserRules {
-                origins: config.allowed_origins.clone(),
-                own_host: host(&config.node.self_address).to_owned(),
-                checks_hosts: config.operator_token == TokenPlace::NotNeeded,
-            },
-        },
-        config.compresses_lists(),
-    );
-    let limits = ClientLimits {
-        message: config.message_limit,
-        queue_length: config.queue_length,
-        metadata: config.node.metadata_limit,
-    };
-    ClientApp::new(application.clone(), limits, http)
-}
-
-/// The host in `host:port` or `[v6]:port`, without brackets.
-fn host(address: &str) -> &str {
-    address::split(address).map_or(address, |(host, _)| host)
 }
 
 /// The files of this node in the data directory.

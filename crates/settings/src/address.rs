@@ -78,3 +78,8 @@ pub fn split(address: &str) -> Option<(&str, &str)> {
     let (host, port) = address.rsplit_once(':')?;
     Some((without_brackets(host), port))
 }
+
+/// The host in `host:port` or `[v6]:port`, without brackets.
+pub fn host(address: &str) -> &str {
+    split(address).map_or(address, |(host, _)| host)
+}

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use rollcall_node::Login;
 
+use crate::api_class::ClosedClasses;
 use crate::config::TokenPlace;
 use crate::data_dir_names::FileNames;
 use crate::draft::Draft;
@@ -19,42 +20,21 @@ use crate::{cluster_secret, values};
 /// Name of the file in `data_dir` with the token of operators.
 pub const TOKEN_FILE: &str = "operator.token";
 
-/// The beginnings of paths that need a login even if clients need none.
-fn closed_paths(draft: &Draft) -> Vec<&'static str> {
-    let paths = [
-        ("/v3/admin/", draft.access.auth_admin_api),
-        ("/v3/console/", draft.access.auth_console_api),
-    ];
-    paths
-        .into_iter()
-        .filter(|(_, is_closed)| *is_closed)
-        .map(|(path, _)| path)
-        .collect()
+/// Whether clients must log in. Where `auth` is required, `auth_decision` refuses to start without it.
+pub(super) fn login(draft: &Draft) -> Login {
+    draft.access.auth.unwrap_or(Login::Off)
 }
 
-/// Warns when settings that may be those of Nacos 3 leave open what it closes by default. Nacos 2 has the same settings and
-/// leaves all open, so they cannot switch the logins on.
-pub(super) fn lost_logins(draft: &Draft) -> Option<String> {
-    let unset = [
-        ("NACOS_AUTH_CONSOLE_ENABLE", "auth_console_api"),
-        ("NACOS_AUTH_ADMIN_ENABLE", "auth_admin_api"),
-    ];
-    let unset: Vec<_> = unset
-        .into_iter()
-        .filter_map(|(variable, key)| draft.given(key).is_none().then_some(variable))
-        .collect();
-    (draft.has_nacos_token_key && draft.access.auth != Login::On && !unset.is_empty()).then(|| {
-        format!(
-            "with these settings Nacos 3 asks for a login at its console and its admin API, but this node does so only if \
-             told. Set {} to true to keep the login, or to false to end this warning",
-            unset.join(" and ")
-        )
-    })
+fn closed_classes(draft: &Draft) -> ClosedClasses {
+    ClosedClasses {
+        administrator: draft.access.auth_admin_api,
+        console: draft.access.auth_console_api,
+    }
 }
 
 /// Where the token of operators is. Where anybody must log in, operators on this machine need the token too.
 pub(super) fn operator_token(draft: &Draft, bound: SocketAddr, data_dir: Option<&Path>) -> TokenPlace {
-    let has_login = draft.access.auth == Login::On || !closed_paths(draft).is_empty();
+    let has_login = login(draft) == Login::On || closed_classes(draft).any();
     match (&draft.access.operator_token_file, data_dir) {
         (Some(file), _) => TokenPlace::File(file.into()),
         (None, _) if bound.ip().is_loopback() && !has_login => TokenPlace::NotNeeded,
@@ -70,7 +50,7 @@ pub(super) fn users(
     data_dir: Option<&Path>,
 ) -> Result<UserSettings, ConfigError> {
     let need_users = [
-        ("auth", draft.access.auth != Login::Off),
+        ("auth", login(draft) != Login::Off),
         ("auth_admin_api", draft.access.auth_admin_api),
         ("auth_console_api", draft.access.auth_console_api),
         ("admin_password", draft.access.admin_password.is_some()),
@@ -101,7 +81,7 @@ pub(super) fn users(
             password,
         )?,
         setup_path: (!is_open).then(|| format!("{context_path}/v3/auth/user/admin")),
-        closed_paths: closed_paths(draft),
+        closed_classes: closed_classes(draft),
         dns_roles: draft.dns.dns_roles.iter().flatten().cloned().collect(),
         ldap: ldap(draft)?,
         oidc: oidc(draft)?,

@@ -7,10 +7,12 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::Path;
 
+use rollcall_domain::users::sample_secrets::is_well_known;
 use rollcall_platform::files::saved_file;
 
 use crate::draft::Draft;
 use crate::error::ConfigError;
+use crate::setting::IMAGE_DEFAULT;
 use crate::tls_checks::certifies_members;
 
 /// Least number of characters.
@@ -18,76 +20,128 @@ const LENGTH: usize = 16;
 /// Least number of different characters.
 const VARIETY: usize = 8;
 
-/// Reads the secret, which is empty for none. When other machines reach the peer port, checks that nobody can guess the
-/// secret. Returns also whether only listed members may use the peer port, because there is no secret.
-///
-/// # Errors
-/// There is no secret although one is needed, the secret can be guessed, or its file cannot be read.
-pub(crate) fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(String, bool), ConfigError> {
-    let (key, secret) = match (&draft.cluster.cluster_secret, &draft.cluster.cluster_secret_file) {
-        (Some(_), Some(_)) if !draft.has_nacos_secret => {
-            let rule = "is given beside cluster_secret, want only one of the two";
-            return Err(draft.error("cluster_secret_file", rule));
-        }
-        (_, Some(path)) => (
-            "cluster_secret_file",
-            from_file(draft, "cluster_secret_file", path)?,
-        ),
-        (secret, None) => ("cluster_secret", secret.clone().unwrap_or_default()),
-    };
-    if secret.is_empty() && certifies_members(draft) {
-        return Ok((secret, false));
-    }
-    // Without a secret, every process on this machine could pretend to be a member, and members need no token.
-    if is_cluster && secret.is_empty() && draft.access.operator_token_file.is_some() {
-        let rule = "needs a cluster_secret when there are, or may be, other members";
-        return Err(draft.error("operator_token_file", rule));
-    }
-    if !is_cluster || bind.is_loopback() {
-        return Ok((secret, false));
-    }
-    let rule = match weakness(&secret) {
-        None => return Ok((secret, false)),
-        Some(_) if secret.is_empty() && draft.cluster.trust_listed_members => {
-            return Ok((secret, true));
-        }
-        Some(_) if secret.is_empty() => format!(
-            "is required, since the peer port is bound to {bind} and there are, or may be, other members. Give all \
-             members the same secret, or set trust_listed_members in a private network"
-        ),
-        Some(weakness) => weakness,
-    };
-    Err(draft.error(key, rule))
+/// The value of `second_cluster_secret` that accepts members without a secret, while a cluster gets its first one.
+const NO_SECRET: &str = "no-secret";
+
+/// The secrets that admit a member. An empty one stands for none, and anybody can prove it.
+pub(crate) struct ClusterSecrets {
+    /// The secret that this node proves.
+    pub(crate) first: String,
+    /// The secret that is accepted too.
+    pub(crate) second: Option<String>,
+    /// True when only listed members may use the peer port, because anybody can prove one of the secrets.
+    pub(crate) only_listed_members: bool,
 }
 
-/// Reads the secret that is accepted beside `first`.
-///
-/// # Errors
-/// There is no first secret, the second one can be guessed, or its file cannot be read.
-pub(crate) fn read_second(draft: &Draft, bind: IpAddr, first: &str) -> Result<Option<String>, ConfigError> {
+impl ClusterSecrets {
+    /// Reads the secrets. When other machines reach the peer port, checks that they keep strangers out.
+    ///
+    /// # Errors
+    /// There is no secret although one is needed, a secret can be guessed, or its file cannot be read.
+    pub(crate) fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<Self, ConfigError> {
+        let (first, second) = (first(draft)?, second(draft)?);
+        let mut only_listed_members = false;
+        for (key, secret) in std::iter::once(&first).chain(&second).filter(|_| is_cluster) {
+            only_listed_members |= needs_member_list(draft, bind, secret).map_err(|rule| match rule {
+                Refusal::TokenFile => draft.error("operator_token_file", rule),
+                Refusal::Missing(_) if !first.1.is_empty() => {
+                    draft.error(key, format!("{NO_SECRET} needs trust_listed_members"))
+                }
+                _ => draft.error(key, rule),
+            })?;
+        }
+        Ok(ClusterSecrets {
+            first: first.1,
+            second: second.map(|(_, secret)| secret),
+            only_listed_members,
+        })
+    }
+}
+
+/// Why a secret does not protect the peer port.
+#[derive(Debug, thiserror::Error)]
+enum Refusal {
+    #[error("needs a cluster_secret when there are, or may be, other members")]
+    TokenFile,
+    #[error("{0}")]
+    Weak(String),
+    #[error(
+        "is required, since the peer port is bound to {0} and there are, or may be, other members. Give all \
+         members the same secret, or set trust_listed_members in a private network"
+    )]
+    Missing(IpAddr),
+    #[error(
+        "a secret that is no published sample is required, since the cluster has logins: whoever takes the place of a member \
+         gets all data and accounts. Give all members the same secret (ROLLCALL_CLUSTER_SECRET), such as the output of \
+         `openssl rand -hex 32`. If the cluster already runs, set trust_listed_members = true \
+         (ROLLCALL_TRUST_LISTED_MEMBERS) for now, and follow docs/operate/tls.md#change-the-cluster-secret"
+    )]
+    UndoesLogins,
+}
+
+/// Checks one secret of a cluster. Returns true when it needs the list of members to keep strangers out.
+fn needs_member_list(draft: &Draft, bind: IpAddr, secret: &str) -> Result<bool, Refusal> {
+    let is_exposed = !bind.is_loopback();
+    if let Some(weakness) = weakness(secret).filter(|_| is_exposed && !secret.is_empty()) {
+        return Err(Refusal::Weak(weakness));
+    }
+    if certifies_members(draft) {
+        return Ok(false);
+    }
+    // Without a secret, every process on this machine could pretend to be a member, and members need no token.
+    if secret.is_empty() && draft.access.operator_token_file.is_some() {
+        return Err(Refusal::TokenFile);
+    }
+    let has_logins = draft.has_logins();
+    let is_known_to_all = secret.is_empty() || (has_logins && is_well_known(secret));
+    let is_trusting = draft.cluster.trust_listed_members;
+    match (is_exposed && is_known_to_all, has_logins) {
+        (false, _) => Ok(false),
+        (true, true) if !is_trusting || draft.source("trust_listed_members") == IMAGE_DEFAULT => {
+            Err(Refusal::UndoesLogins)
+        }
+        (true, false) if !is_trusting => Err(Refusal::Missing(bind)),
+        (true, _) => Ok(true),
+    }
+}
+
+/// The setting with the first secret, and that secret.
+fn first(draft: &Draft) -> Result<(&'static str, String), ConfigError> {
+    let in_file = "cluster_secret_file";
+    match (&draft.cluster.cluster_secret, &draft.cluster.cluster_secret_file) {
+        (Some(_), Some(_)) if !draft.has_nacos_secret => Err(draft.error(
+            in_file,
+            "is given beside cluster_secret, want only one of the two",
+        )),
+        (_, Some(path)) => Ok((in_file, from_file(draft, in_file, path)?)),
+        (secret, None) => Ok(("cluster_secret", secret.clone().unwrap_or_default())),
+    }
+}
+
+/// The same for the second secret, if there is one.
+fn second(draft: &Draft) -> Result<Option<(&'static str, String)>, ConfigError> {
     let (as_text, in_file) = ("second_cluster_secret", "second_cluster_secret_file");
-    let error = |key: &str, rule: &str| Err(draft.error(key, rule));
-    let text = draft
-        .cluster
-        .second_cluster_secret
-        .clone()
-        .filter(|text| !text.is_empty());
-    let (key, secret) = match (text, &draft.cluster.second_cluster_secret_file) {
+    let text = draft.cluster.second_cluster_secret.clone();
+    let (key, secret) = match (
+        text.filter(|text| !text.is_empty()),
+        &draft.cluster.second_cluster_secret_file,
+    ) {
         (None, None) => return Ok(None),
         (Some(secret), None) => (as_text, secret),
         (None, Some(path)) => (in_file, from_file(draft, in_file, path)?),
         (Some(_), Some(_)) => {
-            return error(
-                in_file,
-                "is given beside second_cluster_secret, want only one of the two",
-            );
+            let rule = "is given beside second_cluster_secret, want only one of the two";
+            return Err(draft.error(in_file, rule));
         }
     };
-    match weakness(&secret) {
-        _ if first.is_empty() => error(key, "needs a cluster_secret"),
-        Some(weakness) if !bind.is_loopback() => error(key, &weakness),
-        _ => Ok(Some(secret)),
-    }
+    Ok(Some((
+        key,
+        if secret == NO_SECRET {
+            String::new()
+        } else {
+            secret
+        },
+    )))
 }
 
 /// Reads the secret in the file at `path`, which the setting `key` names.
@@ -144,10 +198,10 @@ mod tests {
         error.map(|error| error.to_string()).unwrap_or_default()
     }
 
-    fn exposed(secret: &str) -> [(&str, &str); 4] {
-        let bind = ("bind", "0.0.0.0");
+    fn exposed(secret: &str) -> [(&str, &str); 5] {
         [
-            bind,
+            ("bind", "0.0.0.0"),
+            ("auth", "off"),
             ("members", MEMBERS),
             ("advertise", "127.0.0.1:8848"),
             ("cluster_secret", secret),
@@ -158,7 +212,53 @@ mod tests {
     fn the_second_secret_must_be_as_good_as_the_first() {
         let with = |second| [&exposed(SECRET)[..], &[("second_cluster_secret", second)]].concat();
         assert!(error(&with("a")).starts_with("second_cluster_secret (test): can be guessed"));
+        assert!(error(&with(NO_SECRET)).ends_with("no-secret needs trust_listed_members"));
         assert_eq!(load(&with("")).unwrap().second_cluster_secret, None);
+    }
+
+    #[test]
+    fn with_logins_only_the_operator_can_do_without_a_real_secret() {
+        let sample = "ThisIsMyCustomSecretKey012345678";
+        for logins in [
+            ("auth", "on"),
+            ("auth", "warn"),
+            ("auth_admin_api", "true"),
+            ("auth_console_api", "true"),
+        ] {
+            for (first, second) in [
+                ("", ""),
+                (sample, ""),
+                (SECRET, sample),
+                (SECRET, NO_SECRET),
+                ("", SECRET),
+            ] {
+                let settings = [&exposed(first)[..], &[logins, ("second_cluster_secret", second)]].concat();
+                let mut in_image = draft(&settings);
+                let implied = Setting {
+                    key: "trust_listed_members".into(),
+                    text: "true".into(),
+                    source_name: IMAGE_DEFAULT.into(),
+                };
+                in_image.set(&implied).unwrap();
+                for refused in [load(&settings), config(in_image)] {
+                    assert!(
+                        refused.unwrap_err().rule.contains("the cluster has logins"),
+                        "{settings:?}"
+                    );
+                }
+                let trusting = load(&[&settings[..], &[("trust_listed_members", "true")]].concat());
+                assert!(trusting.unwrap().only_listed_members, "{settings:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn trusting_the_list_does_not_weaken_a_secret() {
+        let config = load(&[&exposed(SECRET)[..], &[("trust_listed_members", "true")]].concat()).unwrap();
+        assert_eq!(
+            (config.second_cluster_secret, config.only_listed_members),
+            (None, false)
+        );
     }
 
     #[test]

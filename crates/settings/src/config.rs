@@ -57,7 +57,7 @@ pub struct Config {
     pub member_rules: MemberRules,
     /// Secret that all members share; empty for none.
     pub cluster_secret: String,
-    /// Secret that is accepted too, while the members change to another one.
+    /// Secret that is accepted too, while the members change to another one. Empty: members without a secret are accepted too.
     pub second_cluster_secret: Option<String>,
     /// TLS of all ports.
     pub tls: TlsSettings,
@@ -99,6 +99,8 @@ pub struct Config {
     pub configurations: Rules,
     /// Time zone of the times in the log.
     pub time_zone: TimeZone,
+    /// True when long lists go as gzip to the clients that can read it.
+    pub compresses_lists: bool,
     /// Largest message or body, in bytes.
     pub message_limit: usize,
     /// Largest number of messages that may wait for one connection, beside one for each subscription.
@@ -186,22 +188,6 @@ impl Config {
             .into_iter()
             .chain(second.then_some("second_cluster_secret"))
             .collect()
-    }
-
-    /// The setting `compress_lists`.
-    pub fn compresses_lists(&self) -> bool {
-        self.read_again("compress_lists")
-            .is_some_and(|draft| draft.naming.compress_lists)
-    }
-
-    /// The defaults, with the values that were given for `key`. Newer settings are read so, because this released struct cannot get
-    /// a field. The values were checked when they were loaded.
-    fn read_again(&self, key: &str) -> Option<Draft> {
-        let mut draft = Draft::defaults().ok()?;
-        for given in self.given.iter().filter(|given| given.key == key) {
-            draft.set(given).ok()?;
-        }
-        Some(draft)
     }
 
     /// The socket address of `port`.

@@ -13,6 +13,7 @@ use smol_str::SmolStr;
 use crate::address::{address, join};
 use crate::client_port::ClientPort;
 use crate::cluster_conf::{self, Entry};
+use crate::cluster_secret::ClusterSecrets;
 use crate::config::{Config, Console, MemberSource};
 use crate::data_dir_names::FileNames;
 use crate::dns::DnsSettings;
@@ -20,11 +21,11 @@ use crate::draft::Draft;
 use crate::error::ConfigError;
 use crate::features::{EventSettings, Rules};
 use crate::member_rules::MemberRules;
-use crate::setting::Setting;
+use crate::setting::{IMAGE_DEFAULT, Setting};
 use crate::tls::{File, TlsSettings};
 use crate::values::duration;
 use crate::webhooks::WebhookSettings;
-use crate::{auth, cluster_secret, encryption, nacos};
+use crate::{auth, auth_decision, encryption};
 
 /// Distance of the gRPC port from the main port. SDKs expect this distance.
 const GRPC_OFFSET: u16 = 1000;
@@ -57,13 +58,13 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         let rule = "0 is only for a single node, because members must know each other's ports";
         return Err(draft.error("port", rule));
     }
-    let (cluster_secret, only_listed_members) = cluster_secret::read(&draft, bind, is_cluster)?;
+    let secrets = ClusterSecrets::read(&draft, bind, is_cluster)?;
     let data_dir = data_dir(&draft);
     let node = node(&draft, &rules.advertise, &members)?;
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
     let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
     let tls = TlsSettings::read(&draft)?;
-    Ok(warning_of_secrets(Config {
+    let config = Config {
         bind,
         port,
         awaits_port: (port == 0).then(|| Box::new(draft.clone())),
@@ -77,9 +78,9 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         member_source: source,
         expected_members: draft.cluster.expected_members,
         member_rules: rules,
-        second_cluster_secret: cluster_secret::read_second(&draft, bind, &cluster_secret)?,
-        cluster_secret,
-        only_listed_members,
+        second_cluster_secret: secrets.second,
+        cluster_secret: secrets.first,
+        only_listed_members: secrets.only_listed_members,
         trusted_proxies: draft.ports.trusted_proxies.clone().unwrap_or_default(),
         forwarded_headers: draft.ports.forwarded_headers.clone(),
         proxy_protocol: proxy_protocol(&draft)?,
@@ -98,6 +99,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         log_format: draft.process.log_format,
         configurations: configurations(&draft)?,
         time_zone: draft.process.time_zone.clone(),
+        compresses_lists: draft.naming.compress_lists,
         message_limit: draft.connections.message_limit,
         queue_length: draft.connections.queue_length,
         newcomer_limit: draft.connections.newcomer_limit,
@@ -108,9 +110,11 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         given: draft.given.iter().map(Setting::without_secret).collect(),
         has_nacos_home: draft.has_nacos_home,
         notes: Vec::new(),
-        warnings: warnings(&draft, &tls),
+        warnings: encryption::warning(&draft, &tls).into_iter().collect(),
         tls,
-    }))
+    };
+    auth_decision::check(&draft, &config)?;
+    Ok(warning_of_secrets(config))
 }
 
 fn warning_of_secrets(mut config: Config) -> Config {
@@ -121,11 +125,6 @@ fn warning_of_secrets(mut config: Config) -> Config {
         ));
     }
     config
-}
-
-fn warnings(draft: &Draft, tls: &TlsSettings) -> Vec<String> {
-    let all = [auth::lost_logins(draft), encryption::warning(draft, tls)];
-    all.into_iter().flatten().collect()
 }
 
 fn proxy_protocol(draft: &Draft) -> Result<Vec<ClientPort>, ConfigError> {
@@ -196,7 +195,7 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
     let mut node = NodeConfig {
         cluster_name: draft.cluster.cluster_name.clone(),
         mapper: draft.cluster.mapper.clone(),
-        login: draft.access.auth,
+        login: auth::login(draft),
         answer_budget: draft.process.answer_budget,
         busy_after: draft.process.busy_after,
         detect_after: draft.connections.detect_after,
@@ -357,7 +356,7 @@ fn derived_port(
 /// The port for consoles. `ports` are the others.
 fn console(draft: &Draft, ports: [(&str, u16); 3]) -> Result<Option<Console>, ConfigError> {
     let port = draft.ports.console_port;
-    let is_optional = draft.source("console_port") == nacos::IMAGE_DEFAULT;
+    let is_optional = draft.source("console_port") == IMAGE_DEFAULT;
     let is_taken = ports.iter().any(|(_, taken)| *taken == port);
     if port == 0 || (is_taken && is_optional) {
         return Ok(None);

@@ -58,8 +58,10 @@ fn binding_everywhere_in_a_cluster_needs_an_advertised_address_and_a_secret() {
         text.starts_with("cluster_secret (default): is required"),
         "{text}"
     );
+    let open = ("auth", "off");
     let config = load(&[
         ("bind", "0.0.0.0"),
+        open,
         members,
         ("advertise", "n2:8848"),
         ("cluster_secret", "correct horse battery"),
@@ -68,10 +70,17 @@ fn binding_everywhere_in_a_cluster_needs_an_advertised_address_and_a_secret() {
     assert_eq!(config.node.self_address, "n2:8848");
     assert!(!config.only_listed_members);
     let trusting = ("trust_listed_members", "true");
-    let config = load(&[("bind", "0.0.0.0"), members, ("advertise", "n2:8848"), trusting]).unwrap();
+    let config = load(&[
+        ("bind", "0.0.0.0"),
+        open,
+        members,
+        ("advertise", "n2:8848"),
+        trusting,
+    ])
+    .unwrap();
     assert!(config.only_listed_members);
     assert_eq!(
-        load(&[("bind", "0.0.0.0")]).unwrap().node.self_address,
+        load(&[("bind", "0.0.0.0"), open]).unwrap().node.self_address,
         "127.0.0.1:8848"
     );
 }
@@ -431,7 +440,7 @@ fn consoles_need_a_port_of_their_own() {
 #[test]
 fn the_port_of_the_image_for_consoles_gives_way() {
     let mut draft = Draft::defaults().unwrap();
-    for (key, source_name) in [("port", "test"), ("console_port", nacos::IMAGE_DEFAULT)] {
+    for (key, source_name) in [("port", "test"), ("console_port", IMAGE_DEFAULT)] {
         let (key, text, source_name) = (key.into(), "8080".into(), source_name.into());
         draft
             .set(&Setting {

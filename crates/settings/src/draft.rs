@@ -3,6 +3,8 @@
 use std::fmt::Display;
 use std::ops::Deref;
 
+use rollcall_node::Login;
+
 use crate::error::ConfigError;
 use crate::keys::{Key, Topics};
 use crate::secret_slips;
@@ -17,8 +19,9 @@ pub struct Draft {
     pub(crate) values: Topics,
     /// `cluster_secret` comes from the settings of a Nacos server.
     pub has_nacos_secret: bool,
-    /// The settings of a Nacos server have a key for tokens, without which Nacos 3 does not start.
-    pub has_nacos_token_key: bool,
+    /// The settings of a Nacos server have a key for tokens, without which Nacos 3 does not start, and no source of
+    /// Rollcall sets `auth`.
+    pub may_be_nacos_3: bool,
     /// The settings of a Nacos server name a database.
     pub has_nacos_database: bool,
     /// `nacos_home` is given.
@@ -44,7 +47,7 @@ impl Draft {
         Ok(Draft {
             values: Topics::defaults()?,
             has_nacos_secret: false,
-            has_nacos_token_key: false,
+            may_be_nacos_3: false,
             has_nacos_database: false,
             has_nacos_home: false,
             given: Vec::new(),
@@ -74,6 +77,12 @@ impl Draft {
     /// True when a setting names the members, or a place with their list.
     pub fn has_members(&self) -> bool {
         MEMBER_SOURCES.iter().any(|key| self.given(key).is_some())
+    }
+
+    /// True when the cluster has, or is about to get, accounts that protect something.
+    pub(crate) fn has_logins(&self) -> bool {
+        let access = &self.access;
+        access.auth.is_some_and(|auth| auth != Login::Off) || access.auth_admin_api || access.auth_console_api
     }
 
     /// The setting of `key`, if the key was given.

@@ -31,7 +31,7 @@ pub(super) fn keys(draft: &Draft, data_dir: Option<&Path>) -> Result<EncryptionK
         .encryption_keys_file
         .as_deref()
         .map(|file| Path::new(file.trim()));
-    if draft.access.auth != Login::On {
+    if draft.access.auth != Some(Login::On) {
         let rule = "needs auth = \"on\", because only machine tokens get secrets";
         return Err(draft.error(file.map_or(KEYS, |_| KEYS_FILE), rule));
     }

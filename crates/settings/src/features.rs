@@ -11,6 +11,7 @@ use rollcall_domain::secrets::EncryptionKeys;
 use rollcall_domain::users::jwt::TokenKey;
 use smol_str::SmolStr;
 
+use crate::api_class::ClosedClasses;
 use crate::providers::{LdapSettings, OidcSettings};
 
 /// Where the audit log goes.
@@ -93,8 +94,8 @@ pub struct UserSettings {
     pub admin_password: Option<Secret>,
     /// Path that creates the first administrator; `None` when this needs no secret.
     pub setup_path: Option<String>,
-    /// Beginnings of paths that need a login even if clients need none.
-    pub closed_paths: Vec<&'static str>,
+    /// The classes of routes that need a login even if clients need none.
+    pub closed_classes: ClosedClasses,
     /// The roles of DNS queries.
     pub dns_roles: BTreeSet<SmolStr>,
     /// The directory, if there is one.

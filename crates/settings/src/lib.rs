@@ -9,7 +9,9 @@
 //! | `command_settings.rs` | the few settings that commands need |
 
 pub mod address;
+mod api_class;
 mod auth;
+mod auth_decision;
 mod client_port;
 pub mod cluster_conf;
 mod cluster_secret;
@@ -39,6 +41,7 @@ mod tls_checks;
 pub mod values;
 pub mod webhooks;
 
+pub use self::api_class::{ApiClass, ClosedClasses};
 pub use self::auth::TOKEN_FILE;
 pub use self::client_port::ClientPort;
 pub use self::command_settings::CommandSettings;

@@ -128,7 +128,7 @@ pub(crate) fn read(
             draft.set(setting)?;
         }
         draft.has_nacos_database = taken_over.has_database;
-        draft.has_nacos_token_key = taken_over.has_token_key;
+        draft.may_be_nacos_3 = taken_over.has_token_key && !own.iter().any(|setting| setting.key == "auth");
         nacos_secret = { taken_over.settings.into_iter() }.find(|setting| setting.key == "cluster_secret");
         (notes, lacks_members) = (taken_over.notes, taken_over.lacks_members);
     }
@@ -163,7 +163,8 @@ mod tests {
             nacos_home: Some(home.to_string_lossy().into_owned()),
             ..Flags::default()
         };
-        let variables = [("MODE".to_owned(), "standalone".to_owned())];
+        let variables =
+            [("MODE", "standalone"), ("ROLLCALL_AUTH", "off")].map(|(name, text)| (name.into(), text.into()));
         let error = Config::load(&flags(&missing), variables.clone()).unwrap_err();
         assert_eq!(
             error.to_string(),

@@ -2,6 +2,9 @@
 
 use crate::keys::is_secret;
 
+/// Source of the settings that every Nacos image has. Nobody has asked for them.
+pub(crate) const IMAGE_DEFAULT: &str = "the default of Nacos images";
+
 /// A key with its text, from one source.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Setting {

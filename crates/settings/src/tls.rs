@@ -14,14 +14,16 @@ pub enum Mode {
     Required,
 }
 
-/// Whether members use TLS. Members work together if their modes are at most one step apart.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+/// Whether members use TLS. Two members work together if each accepts what the other sends.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PeerMode {
     /// Accepts and sends clear text.
     #[default]
     Off,
     /// Accepts both, and sends clear text.
     Accepted,
+    /// Accepts both, and sends TLS unless the other member proves that it has none.
+    Preferred,
     /// Accepts both, and sends TLS.
     Used,
     /// Accepts and sends TLS.
@@ -94,12 +96,13 @@ pub(super) fn mode(text: &str) -> Result<Mode, ValueError> {
 }
 
 pub(super) fn peer_mode(text: &str) -> Result<PeerMode, ValueError> {
-    use PeerMode::{Accepted, Off, Required, Used};
+    use PeerMode::{Accepted, Off, Preferred, Required, Used};
     one_of(
         text,
         [
             ("off", Off),
             ("accepted", Accepted),
+            ("preferred", Preferred),
             ("used", Used),
             ("required", Required),
         ],

@@ -41,12 +41,7 @@ impl TlsSettings {
             requires_client_certificates: draft.tls.tls_client_certificates
                 && draft.tls.tls_client_authority.is_some(),
             refuses_version_12: draft.tls.tls_min_version,
-            has_cluster_secret: draft.cluster.cluster_secret_file.is_some()
-                || draft
-                    .cluster
-                    .cluster_secret
-                    .as_ref()
-                    .is_some_and(|secret| !secret.is_empty()),
+            has_cluster_secret: has_cluster_secret(draft),
         };
         for (key, needed) in NEEDS {
             if draft.given(key).is_some_and(|given| given.text.trim() != "off")
@@ -72,9 +67,20 @@ const NEEDS: [(&str, &str); 9] = [
     ("peer_authority", "peer_certificate"),
 ];
 
+fn has_cluster_secret(draft: &Draft) -> bool {
+    let text = draft.cluster.cluster_secret.as_deref();
+    draft.cluster.cluster_secret_file.is_some() || text.is_some_and(|secret| !secret.is_empty())
+}
+
 fn peer_mode_of(draft: &Draft) -> PeerMode {
     let with_certificate = draft.tls.peer_certificate.as_ref().map(|_| PeerMode::Required);
-    draft.tls.peer_tls.or(with_certificate).unwrap_or_default()
+    let with_secret = has_cluster_secret(draft).then_some(PeerMode::Preferred);
+    draft
+        .tls
+        .peer_tls
+        .or(with_certificate)
+        .or(with_secret)
+        .unwrap_or_default()
 }
 
 /// True when nobody can use the peer port without a certificate of `peer_authority`.

@@ -1,6 +1,7 @@
 //! Settings as people write and save them. What cannot be read is an error, and settings of Nacos have the precedence of its
 //! image. Most tests ask `rollcall settings`, which reads them as a start does.
 
+mod auth_decision;
 mod command_line;
 mod members;
 mod nacos;

@@ -10,7 +10,8 @@ use cluster_tests::command_line::{Printed, TOKEN, rollcall};
 use crate::settings::{Dir, NONE, Variables, refused, saved_forms, value};
 
 const PROPERTIES: &str = "conf/application.properties";
-const SETTINGS: [&str; 3] = ["settings", "--nacos-home", "."];
+/// On loopback, so that a node needs no decision about logins.
+const SETTINGS: [&str; 5] = ["settings", "--nacos-home", ".", "--bind", "127.0.0.1"];
 const ON: &str = "nacos.core.auth.enabled=true\n";
 const OFF: &str = "nacos.core.auth.enabled=false\n";
 

@@ -62,8 +62,9 @@ fn start(dir: &TempDir, pod: usize, machine: u8, flags: &str) -> Node {
         port: HTTP,
         namespace: Some(format!("machine-{}", machine - 1)),
     };
-    let flags =
-        format!("--bind 0.0.0.0 --config ../secret.toml --expected-members 3 --busy-after 0s {flags}");
+    let flags = format!(
+        "--bind 0.0.0.0 --auth off --config ../secret.toml --expected-members 3 --busy-after 0s {flags}"
+    );
     let secret = std::fs::write(
         dir.path().join("secret.toml"),
         "cluster_secret = 'the-secret-of-the-members-of-this-test'",

@@ -52,6 +52,7 @@ async fn the_properties_of_nacos_let_users_log_in() -> Result<()> {
 async fn variables_of_the_image_count_and_their_secrets_are_hidden() -> Result<()> {
     let shell = Shell::new()?
         .with("MODE", "standalone")
+        .with("NACOS_AUTH_ENABLE", "true")
         .with("NACOS_AUTH_SYSTEM_TYPE", "ldap");
     for (variables, shown) in [
         (
@@ -105,33 +106,6 @@ async fn settings_that_cannot_work_are_refused_with_their_rule() -> Result<()> {
         ),
     ] {
         shell.fails(&line, 64, rule).await?;
-    }
-    Ok(())
-}
-
-#[cfg(feature = "extended")]
-#[tokio::test]
-async fn the_usual_variables_of_nacos_3_cause_a_warning_until_somebody_decides() -> Result<()> {
-    let shell = Shell::new()?.with("MODE", "standalone");
-    for (variables, warns) in [
-        ("", false),
-        ("NACOS_AUTH_TOKEN=any", true),
-        (
-            "NACOS_AUTH_TOKEN=any NACOS_AUTH_ENABLE=false NACOS_AUTH_ADMIN_ENABLE=true",
-            true,
-        ),
-        ("NACOS_AUTH_TOKEN=any ROLLCALL_AUTH=on", false),
-        (
-            "NACOS_AUTH_TOKEN=any NACOS_AUTH_CONSOLE_ENABLE=false NACOS_AUTH_ADMIN_ENABLE=false",
-            false,
-        ),
-    ] {
-        let listed = shell
-            .ok(&format!("{variables} rollcall settings --nacos-home ."))
-            .await?;
-        let is_warning =
-            |line: &str| line.starts_with("# warning") && line.contains("NACOS_AUTH_CONSOLE_ENABLE");
-        ensure!(listed.lines().any(is_warning) == warns, "{variables}: {listed}");
     }
     Ok(())
 }

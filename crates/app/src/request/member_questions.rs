@@ -119,7 +119,7 @@ pub async fn ask_others<Q: Question>(app: &Application, sender: &Sender, questio
 ///
 /// # Errors
 /// The member has not answered. An address that is not in the member list is not asked, and counts as silent.
-pub async fn ask_one<Q: Question>(
+pub(crate) async fn ask_one<Q: Question>(
     app: &Application,
     sender: &Sender,
     address: &str,

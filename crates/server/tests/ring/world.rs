@@ -123,6 +123,7 @@ fn config(at: usize) -> Config {
     let members: Vec<String> = (0..3).map(|n| main_port(n).to_string()).collect();
     let flags = [
         ("bind", "0.0.0.0".to_owned()),
+        ("auth", "off".to_owned()),
         ("port", MAIN.to_string()),
         ("advertise", main_port(at).to_string()),
         ("members", members.join(",")),

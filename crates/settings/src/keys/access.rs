@@ -17,12 +17,13 @@ topic! {
         "file with the [operator token](../operate/security.md#operators), for changes of switches, log levels, \
          connections, quarantines and members. The node creates it with a random token. Unless this key is given, no \
          token is needed when `bind` is a loopback address and nobody must log in";
-    auth: Login = value "off", "off, warn or on", login,
-        "whether clients must log in. `warn` serves everybody, and counts and logs the calls that `on` would refuse";
+    auth: Login = optional "off on loopback; else required", "off, warn or on", login,
+        "whether clients must log in. `warn` serves everybody, and counts and logs the calls that `on` would refuse. Unless `bind` is \
+         a loopback address, the node [does not start](../operate/security.md#say-whether-callers-log-in) without this key";
     auth_admin_api: bool = value "false", "true or false", truth,
-        "ask for a login on the paths `/v3/admin`, also while `auth` is not `on`";
+        "ask for a login on the [routes for administrators](../operate/security.md#classes-of-routes), also while `auth` is not `on`";
     auth_console_api: bool = value "false", "true or false", truth,
-        "ask for a login on the native API and the paths `/v3/console`, also while `auth` is not `on`";
+        "the same for the routes for consoles, the native API among them";
     admin_password: Secret = secret "none", "text", password,
         "password of the first administrator, `nacos`. Has no effect once the cluster has an administrator";
     admin_password_file: String = optional "none", "path", filled, "file with `admin_password`";

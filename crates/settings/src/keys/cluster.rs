@@ -47,12 +47,13 @@ topic! {
         "file with the secret of the cluster, instead of `cluster_secret`. Other users of the machine see flags, but not \
          the file";
     second_cluster_secret: String = secret "none", "text", any_text,
-        "secret that is accepted too, while the members [change to another one](../operate/tls.md)";
+        "secret that is accepted too, while the members [change to another one](../operate/tls.md#change-the-cluster-secret). \
+         `no-secret` accepts members that have none";
     second_cluster_secret_file: String = optional "none", "path", tls::path, "file with that secret";
     trust_listed_members: bool = value "false", "true or false", truth,
         "without `cluster_secret`, accept the members of the list at private addresses, and nobody else. Whoever can take \
          the address of a member can then read and change all data, so use this only in a network that belongs to the \
-         cluster. The log and `rollcall_peer_port_without_secret` say so";
+         cluster. With logins, a published sample counts as no secret";
 }
 
 fn address_server(text: &str) -> Result<String, ValueError> {

@@ -18,9 +18,9 @@ topic! {
     tls_client_certificates: bool = value "required", "optional or required", tls::is_required,
         "whether mutual TLS is required, if there is a `tls_client_authority`";
     tls_authority: String = optional "none", "path", tls::path, "PEM file with further CAs that commands trust";
-    peer_tls: tls::PeerMode = optional "off; required with a certificate", "off, accepted, used or required", tls::peer_mode,
-        "[TLS](../operate/tls.md) between members, which needs no certificate. A running cluster changes by one step at a \
-         time";
+    peer_tls: tls::PeerMode = optional "off; preferred with a secret; required with a certificate",
+        "off, accepted, preferred, used or required", tls::peer_mode,
+        "[TLS between members](../operate/tls.md#members), which needs no certificate. `preferred` works beside each other mode";
     peer_certificate: String = optional "none", "path", tls::path,
         "PEM file with the certificate for other members, and its chain";
     peer_key: String = optional "none", "path", tls::path, "PEM file with the private key of `peer_certificate`";

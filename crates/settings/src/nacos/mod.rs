@@ -37,6 +37,7 @@ use self::sources::Rank;
 use self::table::Effect;
 use self::taken_over::TakenOver;
 use crate::error::ConfigError;
+use crate::setting::IMAGE_DEFAULT;
 use crate::{cluster_secret, values};
 
 /// Directory for data, below the home directory. It lies in the volume that manifests for Nacos have. The data of
@@ -48,8 +49,6 @@ const OLD_DATA: [&str; 3] = ["loader", "naming", "protocol"];
 const OLD_CONFIGURATIONS: [&str; 3] = ["config-data", "derby-data", "tenant-config-data"];
 /// Values of the platform of a database that stand for none. The quotes are the default of older images.
 const NO_DATABASE: [&str; 5] = ["derby", "embedded", "empty", "none", "\"\""];
-/// Source of the settings that every Nacos image has. Nobody has asked for them.
-pub(crate) const IMAGE_DEFAULT: &str = "the default of Nacos images";
 
 const AWAITS_IMPORT: &str = "awaits_import";
 const QUOTES: [char; 2] = ['"', '\''];

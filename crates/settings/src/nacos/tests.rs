@@ -78,6 +78,7 @@ fn overrides_live_as_long_as_in_nacos_unless_override_life_is_set() {
             &format!("nacos.naming.clean.expired-metadata.expired-time={property}"),
         )]);
         let mut variables = vec![
+            ("ROLLCALL_AUTH", "off"),
             ("MODE", "standalone"),
             ("ROLLCALL_NACOS_HOME", home.0.path().to_str().unwrap()),
         ];

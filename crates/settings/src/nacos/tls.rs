@@ -173,6 +173,7 @@ mod tests {
         std::fs::create_dir(home.path().join("conf")).unwrap();
         std::fs::write(home.path().join("conf/application.properties"), properties).unwrap();
         let own = [
+            ("ROLLCALL_AUTH", "off"),
             ("MODE", "standalone"),
             ("ROLLCALL_NACOS_HOME", home.path().to_str().unwrap()),
         ];
