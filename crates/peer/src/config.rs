@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use rollcall_net::tls::members::MemberTls;
+use rollcall_settings::Config;
 use rollcall_settings::features::FORWARD_TIMEOUT;
 use rollcall_settings::tls::TlsSettings;
-use rollcall_settings::{Config, TokenPlace};
 use smol_str::SmolStr;
 
 /// Default distance from the main port of a member to its peer port.
@@ -22,10 +22,8 @@ pub struct PeerConfig {
     pub tls: Option<MemberTls>,
     /// Where TLS is used and required.
     pub tls_settings: TlsSettings,
-    /// True when only members of the list at private addresses may use the peer port, because there is no secret.
+    /// True when only members of the list at private addresses may use the peer port, because anybody can prove a secret.
     pub only_listed_members: bool,
-    /// True when callers on the main port need credentials for anything.
-    pub guards_main_port: bool,
     /// Distance from the main port of a member to its peer port, modulo 2^16, so that the peer port may also be lower.
     /// Default [`PEER_PORT_OFFSET`].
     pub port_offset: u16,
@@ -50,7 +48,6 @@ impl PeerConfig {
             tls,
             tls_settings: config.tls.clone(),
             only_listed_members: config.only_listed_members,
-            guards_main_port: config.operator_token != TokenPlace::NotNeeded,
             port_offset: config.peer_port.wrapping_sub(config.port),
             addresses: config.peer_addresses.clone(),
             probe_timeout: Duration::from_millis(config.node.probe_timeout.0),
@@ -67,7 +64,6 @@ impl PeerConfig {
             tls: None,
             tls_settings: TlsSettings::default(),
             only_listed_members: false,
-            guards_main_port: false,
             port_offset: PEER_PORT_OFFSET,
             addresses: HashMap::new(),
             probe_timeout: Duration::from_millis(900),

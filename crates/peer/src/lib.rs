@@ -9,6 +9,7 @@
 //! | `raft/` | the replicated store and its messages |
 //! | `discovery/` | the member list, and the check of the advertised address |
 //! | `peering.rs`, `forward_queue.rs` | the state that the tasks share |
+//! | `preferred_tls.rs`, `probe_call.rs` | the choice between TLS and clear text; one sealed probe |
 //! | `handshake/` | proofs of the cluster secret |
 //! | `dial.rs`, `protocol.rs` | connections to other members, and the limits of both ends |
 //! | `repeated_failures.rs`, `metrics.rs` | failures that were logged already, and metrics |
@@ -29,7 +30,9 @@ mod metrics;
 mod peering;
 mod peers;
 mod port;
+mod preferred_tls;
 mod probe;
+mod probe_call;
 mod protocol;
 mod raft;
 mod repeated_failures;

@@ -16,11 +16,11 @@ use rollcall_net::listen::bytes_in_flight::RequestBody;
 use rollcall_net::priority::PriorityTasks;
 use rollcall_node::{Node, Turn};
 use rollcall_runtime::executor::Executor;
+use rollcall_settings::tls::PeerMode;
 use smol_str::SmolStr;
 use tokio::sync::{Notify, Semaphore, SetOnce, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::PeerConfig;
 use crate::dial::{self, Client, DialError, HttpClient};
 use crate::discovery::link_sources::LinkSources;
 use crate::error::{AddressTaken, PeerError};
@@ -42,8 +42,7 @@ pub(crate) struct Peering {
     pub(crate) executor: Executor,
     pub(crate) store: Store,
     pub(crate) secret: Secret,
-    /// True when the peer port refuses all requests in clear text.
-    pub(crate) requires_tls: bool,
+    pub(crate) tls_mode: PeerMode,
     pub(crate) questions: Questions,
     pub(crate) limits: Limits,
     /// This member, with the address at which others reach it.
@@ -87,7 +86,7 @@ impl Routes {
     }
 }
 
-/// The time limits of [`PeerConfig`].
+/// The time limits of [`PeerConfig`](crate::config::PeerConfig).
 pub(crate) struct Limits {
     pub(crate) probe: Duration,
     pub(crate) misses: u32,
@@ -198,22 +197,17 @@ pub(crate) type TypedAnswerer = Box<dyn Fn(String) -> BoxFuture<'static, Option<
 
 /// How this member answers others.
 pub(crate) struct Questions {
-    /// The key of proofs that the HTTP service believes. This is the cluster secret. Everybody can make a proof
-    /// with an empty secret, so the key is random when such a proof would open something.
+    /// The key of proofs that the HTTP service believes. Only this process has it, so a proof of the cluster secret opens nothing
+    /// at the ports for clients.
     pub(crate) believed: Secret,
     pub(crate) answerer: OnceLock<Answerer>,
     pub(crate) typed_answerer: OnceLock<TypedAnswerer>,
 }
 
 impl Questions {
-    pub(crate) fn new(config: &PeerConfig, secret: &Secret) -> Result<Self, PeerError> {
-        let lacks_secret = config.secret.is_empty() && config.guards_main_port;
+    pub(crate) fn new() -> Result<Self, PeerError> {
         Ok(Questions {
-            believed: if lacks_secret {
-                Secret::of_bytes(random::bytes()?)
-            } else {
-                secret.clone()
-            },
+            believed: Secret::of_bytes(random::bytes()?),
             answerer: OnceLock::new(),
             typed_answerer: OnceLock::new(),
         })

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, TryFutureExt};
 use http::{Method, StatusCode};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use rollcall_consensus::{SendError, Sending, Store, Transport};
 use rollcall_core::events::Author;
 use rollcall_core::{MemberId, Metrics};
@@ -33,7 +33,6 @@ use crate::discovery::link_sources::LinkSources;
 use crate::discovery::own_address;
 use crate::error::{AddressTaken, PeerError, Unanswered};
 use crate::handshake::cluster_secret::Secret;
-use crate::handshake::random;
 use crate::handshake::sessions::Sessions;
 use crate::link::accepted::InboundLinks;
 use crate::link::outbound;
@@ -41,6 +40,7 @@ use crate::metrics::PeerCounts;
 use crate::peering::{Answerer, Limits, Peer, Peering, Questions, Routes};
 use crate::port::listed_members_only::ListedMembersOnly;
 use crate::port::serve;
+use crate::preferred_tls::PreferredTls;
 use crate::probe;
 use crate::raft::transport;
 use crate::repeated_failures::News;
@@ -121,16 +121,25 @@ impl Peers {
         config: PeerConfig,
         shutdown: CancellationToken,
     ) -> Result<Peers, PeerError> {
-        random::bytes()?; // Fail now rather than at the first handshake.
         let secret = Secret::new(&config.secret)
             .and_then(|secret| secret.with_second(config.second_secret.as_deref()))
             .map_err(|_| PeerError::Secret)?;
-        let (questions, mode) = (Questions::new(&config, &secret)?, config.tls_settings.peer);
+        let (questions, mode) = (Questions::new()?, config.tls_settings.peer);
         let (tls, encrypted) = config
             .tls
             .map(|tls| tls.ends(Arc::new(secret.clone()), network.clone()))
             .unzip();
-        let network = encrypted.filter(|_| mode >= PeerMode::Used).unwrap_or(network);
+        let network = match (mode, encrypted) {
+            (PeerMode::Used | PeerMode::Required, Some(encrypted)) => encrypted,
+            (PeerMode::Preferred, Some(encrypted)) => Arc::new(PreferredTls {
+                encrypted,
+                clear: network,
+                secret: secret.clone(),
+                executor: executor.clone(),
+                failed: Mutex::default(),
+            }),
+            _ => network,
+        };
         let network = Arc::new(LinkSources::over(network));
         let routes = Routes {
             port_offset: config.port_offset,
@@ -147,7 +156,7 @@ impl Peers {
             executor,
             store,
             secret,
-            requires_tls: mode == PeerMode::Required,
+            tls_mode: mode,
             questions,
             limits: Limits {
                 probe: config.probe_timeout,

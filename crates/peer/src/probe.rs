@@ -11,20 +11,22 @@ use std::sync::atomic::Ordering;
 use http::HeaderMap;
 use rollcall_core::{MemberId, Millis};
 use rollcall_distro::codec::{self, CodecError};
-use rollcall_distro::message::{Probe, Seal, Sealed, check_clocks};
+use rollcall_distro::message::{Probe, Seal, check_clocks};
 use rollcall_net::sockets::Dialer;
 use rollcall_node::ProbeResult;
+use rollcall_settings::tls::PeerMode;
 use rollcall_wire::peer_pb::Envelope;
 use tokio::time::timeout;
-use tonic::metadata::MetadataValue;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Status};
 use tracing::{debug, info, warn};
 
-use crate::dial::{Client, DialError};
+use crate::dial::DialError;
 use crate::discovery::link_sources;
 use crate::handshake::cluster_secret::{self, Sent};
-use crate::handshake::seal_header::{SEAL, from_headers, to_header};
+use crate::handshake::seal_header::from_headers;
 use crate::peering::{Peer, Peering};
+use crate::preferred_tls::without_tls;
+use crate::probe_call::{Failure, SealedProbe};
 use crate::protocol::envelope;
 
 /// Subject of [`Peer::trouble`].
@@ -32,25 +34,6 @@ pub(crate) const PROBE: &str = "probe";
 
 /// Key in [`Peering::refused`] for other processes that advertise the address of this member.
 const NAMESAKE: &str = "namesake";
-
-/// Reason why a probe has no answer.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum Failure {
-    #[error("{0}")]
-    Dial(#[from] DialError),
-    #[error("no answer in time")]
-    Late,
-    #[error("refused: {}", .0.message())]
-    Refused(Status),
-    #[error("{0}")]
-    Broken(Status),
-    #[error("the answer does not prove the cluster secret")]
-    Unproven,
-    #[error("{0} answers there")]
-    OtherMember(String),
-    #[error("bad answer: {0}")]
-    Codec(#[from] CodecError),
-}
 
 /// Sends a probe to `to`, and reports the result to the node.
 pub(crate) async fn ask(peering: Arc<Peering>, to: MemberId, probe: Probe) {
@@ -130,48 +113,27 @@ async fn ask_peer(peering: &Peering, peer: &Peer, probe: &Probe) -> ProbeResult 
 
 /// Sends one question and returns the answer. Uses the open connection if it still works, or else a new one.
 pub(crate) async fn exchange(peering: &Peering, peer: &Peer, probe: &Probe) -> Result<Probe, Failure> {
-    let question = codec::encode_as(probe.format, probe)?;
-    let (members, time) = ((peering.own.member, peer.member), peering.now().wall.0);
-    let seal = cluster_secret::seal(&peering.secret, Sent::Probe, members, time, &question);
-    peering.metrics.probe_bytes_sent.add_many(question.len());
+    let members = (peering.own.member, peer.member);
+    let question = SealedProbe::new(&peering.secret, members, peering.now().wall, probe)?;
+    peering.metrics.probe_bytes_sent.add_many(question.body.len());
     let kept = peer.probe_client.lock().clone();
     let kept = match kept {
-        Some(client) => Some(call(client, &seal, question.clone()).await),
+        Some(client) => Some(question.send(client).await),
         None => None,
     };
-    let bytes = match kept {
-        Some(Ok(bytes)) => bytes,
-        Some(Err(failure @ Failure::Refused(_))) => return Err(failure),
-        Some(Err(_)) | None => {
+    let answer = match kept {
+        Some(Err(Failure::Broken(_))) | None => {
             *peer.probe_client.lock() = None;
             let client = peering.connect(peer).await?;
-            let bytes = call(client.clone(), &seal, question).await?;
+            let answer = question.send(client.clone()).await?;
             *peer.probe_client.lock() = Some(client);
-            bytes
+            answer
         }
+        Some(answer) => answer?,
     };
-    let sealed: Sealed = codec::decode(&bytes)?;
-    if !cluster_secret::check_answer(&peering.secret, &seal, &sealed) {
-        return Err(Failure::Unproven);
-    }
-    let answer = codec::decode::<Probe>(&sealed.body)?;
     match peer.address == answer.member {
         true => Ok(answer),
         false => Err(Failure::OtherMember(answer.member)),
-    }
-}
-
-async fn call(mut client: Client, seal: &Seal, question: Vec<u8>) -> Result<bytes::Bytes, Failure> {
-    let mut request = Request::new(envelope(question));
-    if let Ok(seal) = MetadataValue::try_from(to_header(seal)?.as_bytes()) {
-        request.metadata_mut().insert(SEAL, seal);
-    }
-    match client.probe(request).await {
-        Ok(answer) => Ok(answer.into_inner().body),
-        Err(status) if matches!(status.code(), Code::PermissionDenied | Code::FailedPrecondition) => {
-            Err(Failure::Refused(status))
-        }
-        Err(status) => Err(Failure::Broken(status)),
     }
 }
 
@@ -232,6 +194,9 @@ pub(crate) fn answer(
     }
     let probe = codec::decode::<Probe>(&question.body).map_err(bad)?;
     if seal.to != peering.own.member.0 {
+        if peering.tls_mode != PeerMode::Off && seal.to == without_tls().0 {
+            return Err(Status::permission_denied("this member has TLS"));
+        }
         // Says who is here, and heeds nothing. The question may be a recorded one for another member.
         let answer = peering.node.peers.own_probe(peering.now());
         return seal_answer(peering, seal, &answer).map_err(bad);

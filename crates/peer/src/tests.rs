@@ -36,7 +36,6 @@ use crate::error::{AddressTaken, PeerError};
 use crate::handshake::cluster_secret::{self, Secret, Sent, Transcript};
 use crate::handshake::seal_header::{SEAL, to_header};
 use crate::handshake::sessions::OwnSession;
-use crate::peering::Questions;
 use crate::peering::peer_address;
 use crate::peers::Peers;
 use crate::protocol::envelope;
@@ -696,15 +695,10 @@ fn a_peer_address_is_reckoned_from_the_main_port() {
 }
 
 #[tokio::test]
-async fn the_main_port_believes_no_proof_with_an_empty_secret_where_the_peer_port_is_guarded() {
+async fn the_main_port_believes_no_proof_of_the_cluster_secret() {
     let (a, _b) = cluster(["", ""]).await;
     let (peering, request) = (&a.peers.0, "POST /rollcall/evenOut?");
-    let config = PeerConfig {
-        guards_main_port: true,
-        ..PeerConfig::new(String::new())
-    };
-    let guarded = Questions::new(&config, &peering.secret).unwrap();
     let forged = peering.sign_request(&peering.secret, A, request);
     assert!(peering.is_signed(&peering.secret, &forged, request));
-    assert!(!peering.is_signed(&guarded.believed, &forged, request));
+    assert!(!a.peers.is_signed(&forged, request));
 }

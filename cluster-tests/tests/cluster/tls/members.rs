@@ -13,7 +13,7 @@ const OLD: &str = "the old secret of the cluster";
 const NEW: &str = "the new secret of the cluster";
 
 /// Nodes that are not started yet, and that read their settings from a file.
-fn held_back(n_nodes: usize) -> Cluster {
+pub(super) fn held_back(n_nodes: usize) -> Cluster {
     let builder = Cluster::builder(n_nodes)
         .flag("--config", "settings.toml")
         .flag("--drain-time", "0s");
@@ -22,7 +22,7 @@ fn held_back(n_nodes: usize) -> Cluster {
         .launch()
 }
 
-fn start(node: &Node, settings: &str) -> Result<()> {
+pub(super) fn start(node: &Node, settings: &str) -> Result<()> {
     std::fs::create_dir_all(node.dir())?;
     std::fs::write(node.dir().join("settings.toml"), settings)?;
     node.start();
@@ -41,7 +41,7 @@ fn with_certificate(of: &Authority, node: &Node, trusted: &str) -> Result<String
     ))
 }
 
-async fn logs(node: &Node, text: &str) {
+pub(super) async fn logs(node: &Node, text: &str) {
     eventually(text, SOON, || async {
         ensure!(node.log().contains(text), "it is not in the log");
         Ok(())
@@ -50,7 +50,7 @@ async fn logs(node: &Node, text: &str) {
 }
 
 /// Checks probes, links, forwarded writes, the store and questions, from each running node.
-async fn works_together(cluster: &Cluster) -> Result<()> {
+pub(super) async fn works_together(cluster: &Cluster) -> Result<()> {
     cluster.ready().await;
     let instance = Instance::at("10.0.0.1", 1);
     for http in cluster.running().map(Node::http) {
@@ -126,6 +126,15 @@ async fn a_running_cluster_changes_its_secret_node_by_node() -> Result<()> {
     let step =
         |(first, second)| with_secret(first, "required") + &format!("second_cluster_secret = {second:?}");
     change_node_by_node([(OLD, ""), (OLD, NEW), (NEW, OLD), (NEW, "")].map(step)).await?;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn de_9_a_running_cluster_gets_its_first_secret_node_by_node() -> Result<()> {
+    let steps = [("", ""), ("", NEW), (NEW, "no-secret"), (NEW, "")];
+    let step = |(first, second)| format!("cluster_secret = {first:?}\nsecond_cluster_secret = {second:?}");
+    super::by_default::has_no_clear_text(&change_node_by_node(steps.map(step)).await?).await;
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! TLS with real nodes: for clients, for the commands of `rollcall`, and between members. `docs/operate/tls.md` says what is
 //! promised. The official clients are in `tests/clients/`.
 
+mod by_default;
 mod caller;
 mod commands;
 mod members;

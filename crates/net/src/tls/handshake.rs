@@ -19,7 +19,7 @@ use crate::log_pause::LogPause;
 use crate::sockets::{Dialed, Dialing};
 
 /// Longest time of a handshake, from its first byte.
-pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// First byte of each TLS connection. No HTTP request begins with this byte.
 pub(super) const HANDSHAKE: u8 = 0x16;
 

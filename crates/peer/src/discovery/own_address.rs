@@ -15,7 +15,8 @@ use tracing::{debug, error, info, warn};
 use crate::discovery::link_sources::is_name;
 use crate::error::AddressTaken;
 use crate::peering::Peering;
-use crate::probe::{Failure, exchange};
+use crate::probe::exchange;
+use crate::probe_call::Failure;
 use crate::protocol::NO_SECRET;
 
 /// Subject of [`Peer::trouble`](crate::peering::Peer::trouble).

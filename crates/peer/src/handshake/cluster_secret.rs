@@ -22,7 +22,7 @@
 //! While the members change to another secret, each has two. A member makes all MACs with the first secret, and accepts
 //! those of both.
 //!
-//! Without `peer_tls` the data are not encrypted, so the peer port must be in a network that only members use.
+//! These proofs encrypt nothing; TLS between members does.
 
 use hmac::{Hmac, KeyInit, Mac};
 use rollcall_core::{MemberId, Millis};

@@ -18,6 +18,7 @@ use rollcall_net::priority::PriorityTasks;
 use rollcall_net::sockets::Listener;
 use rollcall_net::tls::handshake::PortTls;
 use rollcall_node::CloseReason;
+use rollcall_settings::tls::PeerMode;
 use rollcall_wire::grpc::content_type::is_grpc;
 use rollcall_wire::peer_pb::Envelope;
 use rollcall_wire::peer_pb::distro_server::{Distro, DistroServer};
@@ -136,7 +137,7 @@ impl App for PeerPort {
 
     fn call(&self, transport: &Arc<Transport>, request: http::Request<RequestBody>) -> Answering {
         let remote = transport.remote();
-        if self.peering.requires_tls && !transport.has_tls() {
+        if self.peering.tls_mode == PeerMode::Required && !transport.has_tls() {
             self.peering.metrics.handshakes_refused.add();
             let refusal = forbidden(request.uri(), ONLY_TLS.into());
             return Box::pin(async move { refusal });

@@ -1,8 +1,8 @@
 //! Proofs for the HTTP requests of members.
 //!
 //! The token of operators may differ from member to member. So the member that an operator asks checks the token, and
-//! sends this proof to the others. Members send to the peer port. The main port accepts the proof too, because members of
-//! 0.1.0 send there.
+//! sends this proof to the others. Members send to the peer port, which replaces the proof by one of this process before the HTTP
+//! service gets the request.
 
 use rollcall_core::{MemberId, Millis};
 use rollcall_distro::message::check_clocks;
