@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `first_start.rs` | the first administrator, `auth = warn`, and operators while clients need no login |
 //! | `filters.rs` | that no path shows or changes what a user has no right for |
+//! | `route_classes.rs` | which routes `auth_admin_api` and `auth_console_api` close |
+//! | `rebinding.rs` | that a web page reads nothing after DNS rebinding |
 //! | `pushes.rs` | that pushes of every kind end with the right |
 //! | `revocation.rs` | revocations and starts while members are away |
 //! | `commands.rs` | the command line, machine tokens, keys, backups, the audit log, and where secrets may stand |
@@ -21,8 +23,10 @@ mod known_attacks;
 #[cfg(feature = "full")]
 mod lockouts;
 mod pushes;
+mod rebinding;
 mod restores;
 mod revocation;
+mod route_classes;
 mod slips;
 mod temporary_refusals;
 

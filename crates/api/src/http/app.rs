@@ -5,6 +5,8 @@ use std::sync::Arc;
 use rollcall_app::application::Application;
 use rollcall_app::auth::Users;
 use rollcall_app::configs::Configurations;
+use rollcall_node::Login;
+use rollcall_node::rights::Identity;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_runtime::executor::Executor;
@@ -150,9 +152,17 @@ impl HttpApp {
         }
     }
 
-    /// True when `auth_console_api` asks for a login on the paths for consoles, the native API among them.
+    /// True when `auth_console_api` asks for a login on the routes for consoles, the native API among them.
     pub fn consoles_need_login(&self) -> bool {
-        self.users().settings.closed_paths.contains(&"/v3/console/")
+        self.users().settings.closed_classes.console
+    }
+
+    /// True when `identity` proves nothing, and clients are served all the same.
+    pub(crate) fn serves_without_account(&self, identity: &Identity) -> bool {
+        let rights = self.exec().node().rights();
+        rights.login() != Login::On
+            && *identity != Identity::SetupSecret
+            && rights.scope_with_login(identity, self.exec().now()).is_err()
     }
 
     /// True when operators need no credentials on the native API, because only this machine reaches the node.

@@ -284,13 +284,13 @@ impl HttpApp {
             subject => subject,
         });
         let is_about_users = subject.is_some_and(|subject| subject.is_for_administrators());
-        let needs_login = self
-            .users()
-            .settings
-            .closed_paths
-            .iter()
-            .any(|start| route.path.starts_with(start));
-        let has_login = needs_login || verb == Verb::Operate || exec.node().rights().login() != Login::Off;
+        let closed = self.users().settings.closed_classes;
+        let needs_login = closed.contains(operation.class.class(params));
+        let rebound = self.settings().browser_rules.rebound_name(parts, subject);
+        let has_login = needs_login
+            || rebound.is_some()
+            || verb == Verb::Operate
+            || exec.node().rights().login() != Login::Off;
         let identity = if has_login || is_about_users || is_audited {
             let takes_password = has_login && !is_about_users && subject != Some(Subject::Public);
             let passwords = match takes_password {
@@ -309,6 +309,9 @@ impl HttpApp {
                 route.surface == Surface::Process && matches!(verb, Verb::Write | Verb::Remove);
             let checked = if is_of_operators { Verb::Operate } else { verb };
             self.settings().browser_rules.check(parts, checked)?;
+        }
+        if let Some(name) = rebound.filter(|_| !needs_login && self.serves_without_account(&identity)) {
+            return Err(cors_and_csrf::rebinding_refusal(name));
         }
         let call = Call {
             who: CallChannel::Request,

@@ -1,4 +1,4 @@
-//! Types for the table of routes: a path, and its operations with verb, subject and handler.
+//! Types for the table of routes: a path, and its operations with class, verb, subject and handler.
 
 use rollcall_core::Limit;
 use rollcall_domain::backup;
@@ -8,6 +8,7 @@ use rollcall_wire::api_version::Api;
 use crate::http::app::HttpApp;
 use crate::http::handler::{Function, Handler};
 use crate::http::reply::Reply;
+use crate::http::request::class_rule::ClassRule;
 use crate::http::request::params::{BodyKind, Params};
 use crate::http::request::verb_and_subject::{SubjectRule, VerbRule};
 use crate::status_codes::HttpFailure;
@@ -74,6 +75,8 @@ const fn find(text: &str, part: &str) -> Option<usize> {
 pub struct Operation {
     /// The HTTP method. `GET` stands for `HEAD` as well.
     pub method: &'static str,
+    /// Rule for the class of a request.
+    pub class: ClassRule,
     /// Rule for the verb of a request.
     pub verb: VerbRule,
     /// Rule for the subject of a request.
@@ -199,9 +202,9 @@ impl Route {
     }
 }
 
-/// Makes a route from the part and the version of the API, the path and operations like `METHOD(VERB SUBJECT) HANDLER`.
+/// Makes a route from the part and the version of the API, the path and operations like `METHOD(CLASS VERB SUBJECT) HANDLER`.
 macro_rules! route {
-    ($surface:expr, $api:expr, $path:literal, $($method:ident($verb:ident $subject:ident) $handler:path),+) => {
+    ($surface:expr, $api:expr, $path:literal, $($method:ident($class:ident $verb:ident $subject:ident) $handler:path),+) => {
         $crate::http::route::Route {
             path: $path,
             api: $api,
@@ -210,6 +213,7 @@ macro_rules! route {
             kind: $crate::http::route::PathKind::of($path),
             operations: &[$($crate::http::route::Operation {
                 method: stringify!($method),
+                class: $class,
                 verb: $verb,
                 subject: $subject,
                 handler: &$handler,

@@ -10,10 +10,11 @@ use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_app::auth::credentials;
 use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{Denial, Identity, Session};
-use rollcall_node::{Surface, Verb};
+use rollcall_node::{Subject, Surface, Verb};
 use rollcall_wire::credentials::Credentials;
 
 use crate::http::app::HttpApp;
+use crate::http::request::cors_and_csrf::rebinding_refusal;
 use crate::http::request::headers;
 use crate::native::cookie::{self, Cookie};
 use crate::native::failure::Failure;
@@ -83,4 +84,19 @@ pub(super) fn check_origin(
         None => refusal.text,
     };
     Err(ApiError::new(ErrorCode::OriginNotAllowed, message).into())
+}
+
+/// Refuses a browser without credentials that has found this node under a name which the author of a page may control.
+pub(super) fn check_host(
+    app: &HttpApp,
+    parts: &Parts,
+    identity: &Identity,
+    subject: Subject<'_>,
+) -> Result<(), Failure> {
+    match app.settings().browser_rules.rebound_name(parts, Some(subject)) {
+        Some(name) if app.serves_without_account(identity) => {
+            Err(ApiError::new(ErrorCode::OriginNotAllowed, rebinding_refusal(name).text).into())
+        }
+        _ => Ok(()),
+    }
 }

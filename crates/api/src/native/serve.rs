@@ -172,6 +172,7 @@ async fn admit(
     let mut sender = Sender::admit(exec, app.application().audit(), &call, from, || row.call_name())
         .map_err(|error| Failure::from(error).naming_right(row.verb, subject))?;
     identity::check_origin(app, parts, &identity, row.verb, row.surface)?;
+    identity::check_host(app, parts, &identity, subject)?;
     let proven = exec
         .node()
         .rights()

@@ -87,7 +87,7 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
     let port = app.settings().main_port.to_string();
     let users = app.users();
     let is_on = app.exec().node().rights().login() == Login::On;
-    let has_login = is_on || !users.settings.closed_paths.is_empty();
+    let has_login = is_on || users.settings.closed_classes.any();
     let word = |is_so| if is_so { "true" } else { "false" };
     let days = app
         .configurations()

@@ -91,6 +91,12 @@ fn describe(route: &Route, operation: &Operation) -> Value {
     if route.surface != Surface::Process {
         responses["503"] = json!({ "description": "This node does not serve requests now." });
     }
+    let classes: Vec<_> = operation
+        .class
+        .classes()
+        .iter()
+        .map(|class| class.name())
+        .collect();
     let verbs: Vec<_> = operation.verb.verbs().iter().map(|verb| verb.name()).collect();
     let mut described = json!({
         "operationId": format!("{}{id}", operation.method.to_ascii_lowercase()),
@@ -98,6 +104,7 @@ fn describe(route: &Route, operation: &Operation) -> Value {
         "summary": operation.handler.summary,
         "parameters": params,
         "responses": responses,
+        "x-rollcall-classes": classes,
         "x-rollcall-verb": verbs,
         "x-rollcall-subjects": operation.subject.kinds(),
     });

@@ -116,7 +116,7 @@ async fn the_document_has_every_route_with_its_methods_and_no_other() {
     let mut shown = BTreeSet::new();
     for (path, item) in document["paths"].as_object().unwrap() {
         for method in item.as_object().unwrap().keys().filter(|key| *key != "servers") {
-            for rule in ["x-rollcall-verb", "x-rollcall-subjects"] {
+            for rule in ["x-rollcall-classes", "x-rollcall-verb", "x-rollcall-subjects"] {
                 let values = item[method][rule].as_array().unwrap();
                 assert!(!values.is_empty(), "{method} {path} has no {rule}");
             }

@@ -3,23 +3,29 @@
 //! A browser reaches nodes that the author of a page does not reach, such as one on a loopback address. So a page could
 //! change the data of the node, or move its clients. Browsers say in `Origin` or `Sec-Fetch-Site` which page sends a
 //! request, and in `Host` under which name they have found the node. Clients send neither `Origin` nor `Sec-Fetch-Site`.
+//!
+//! After DNS rebinding, the node has the origin of the page, which can then read too. Such a read has neither header, so only the name
+//! in `Host` shows it.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use axum::body::Body;
 use http::header::{
-    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_REQUEST_HEADERS, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, ORIGIN, VARY,
+    ACCEPT_LANGUAGE, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
+    ACCESS_CONTROL_REQUEST_HEADERS, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, ORIGIN, USER_AGENT, VARY,
     X_CONTENT_TYPE_OPTIONS,
 };
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Response, StatusCode};
-use rollcall_node::Verb;
+use rollcall_node::{Subject, Verb};
 
 use crate::status_codes::{Code, HttpFailure};
 
 /// Header in which browsers say how the page is related to the node.
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+/// Browsers send it only together with [`FETCH_SITE`], and no page can set it. The `fetch` of Node sends it alone.
+const FETCH_MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 /// Other pages than the console load nothing, run nothing, and stand in no frame.
 const POLICY: HeaderValue = HeaderValue::from_static(
     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -33,6 +39,8 @@ pub struct BrowserRules {
     pub origins: Vec<String>,
     /// Host in the advertised address of this node.
     pub own_host: String,
+    /// The names in the hosts file of this machine, in lower case. No name server can change where they lead.
+    pub local_names: BTreeSet<String>,
     /// True when operators need no token. Then their calls must name this node by a host that no page can choose.
     pub checks_hosts: bool,
 }
@@ -73,6 +81,28 @@ impl BrowserRules {
         Ok(())
     }
 
+    /// The name under which a browser has found this node, if the author of a page may have let it lead here. Such a request needs
+    /// credentials, unless everybody may know its subject. Applications may use any name.
+    pub(crate) fn rebound_name<'a>(&self, parts: &'a Parts, subject: Option<Subject<'_>>) -> Option<&'a str> {
+        if !is_browser(&parts.headers)
+            || subject == Some(Subject::Public)
+            || self.allowed_origin(&parts.headers).is_some()
+        {
+            return None;
+        }
+        hosts_of(parts).find(|host| !self.is_known(host) && !self.is_local(host))
+    }
+
+    /// True for a name that no public name server answers, or that the operator has named.
+    fn is_local(&self, host: &str) -> bool {
+        let name = name_of(host);
+        let mut allowed = self.origins.iter().filter_map(|origin| origin.split_once("://"));
+        !host.contains('@')
+            && (!name.contains('.')
+                || self.local_names.contains(&name)
+                || allowed.any(|(_, host)| name_of(host) == name))
+    }
+
     /// The origin of a request, if its pages may change data.
     fn allowed_origin<'a>(&self, headers: &'a HeaderMap) -> Option<&'a HeaderValue> {
         let origin = headers.get(ORIGIN)?;
@@ -87,11 +117,7 @@ impl BrowserRules {
     /// True for names that lead to this node whatever the DNS says. The author of a page can let his own names lead to
     /// any address.
     fn is_known(&self, host: &str) -> bool {
-        let name = match host.strip_prefix('[') {
-            Some(rest) => rest.split(']').next().unwrap_or_default(),
-            None => host.split(':').next().unwrap_or_default(),
-        };
-        let name = name.to_ascii_lowercase();
+        let name = name_of(host);
         let is_own = name.parse::<IpAddr>().is_ok()
             || name == "localhost"
             || name.ends_with(".localhost")
@@ -135,6 +161,30 @@ pub(crate) fn is_preflight(method: &Method, headers: &HeaderMap) -> bool {
         && headers.contains_key(http::header::ACCESS_CONTROL_REQUEST_METHOD)
 }
 
+/// The refusal of a request with a [`BrowserRules::rebound_name`].
+pub(crate) fn rebinding_refusal(host: &str) -> HttpFailure {
+    refusal(format!(
+        "a browser without credentials may not call this node {host}, which could be DNS rebinding: sign in, use localhost or \
+         the IP address, or add the origin, such as http://{host}, to the setting allowed_origins"
+    ))
+}
+
+/// True when a browser may have sent the request. A page can choose the values of these headers, but cannot remove them.
+fn is_browser(headers: &HeaderMap) -> bool {
+    let is_mozilla = |agent: &HeaderValue| agent.as_bytes().starts_with(b"Mozilla/");
+    let has_signs = headers.contains_key(ACCEPT_LANGUAGE) || headers.get(USER_AGENT).is_some_and(is_mozilla);
+    has_signs && (headers.contains_key(FETCH_SITE) || !headers.contains_key(FETCH_MODE))
+}
+
+/// The name in `name:port` or `[address]:port`, in lower case.
+fn name_of(host: &str) -> String {
+    let name = match host.strip_prefix('[') {
+        Some(rest) => rest.split(']').next(),
+        None => host.split(':').next(),
+    };
+    name.unwrap_or_default().to_ascii_lowercase()
+}
+
 fn refusal(text: String) -> HttpFailure {
     HttpFailure::text(StatusCode::FORBIDDEN, text).with(Code::DENIED)
 }
@@ -175,7 +225,7 @@ mod tests {
         let rules = BrowserRules {
             origins: vec!["https://console.example.com".into()],
             own_host: "registry-1".into(),
-            checks_hosts: false,
+            ..BrowserRules::default()
         };
         for (headers, is_allowed) in [
             (&[][..], true),
@@ -226,6 +276,60 @@ mod tests {
                 assert_eq!(allows(&rules, verb, headers), is_allowed, "{verb:?} {headers:?}");
             }
             assert!(allows(&rules, Verb::Read, headers), "{headers:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_browser_under_a_name_that_a_page_can_choose_is_suspected() {
+        let rules = BrowserRules {
+            origins: vec!["https://Console.example.com".into()],
+            own_host: "registry.example.com".into(),
+            local_names: ["nacos.test".into()].into(),
+            checks_hosts: false,
+        };
+        let is_suspected = |host: &str, headers: &[(&str, &str)], subject| {
+            let request = http::Request::builder().header(HOST, host);
+            let request = headers
+                .iter()
+                .fold(request, |request, (name, value)| request.header(*name, *value));
+            let parts = request.body(()).unwrap().into_parts().0;
+            rules.rebound_name(&parts, Some(subject)).is_some()
+        };
+        let (chromium, language) = (("user-agent", "Mozilla/5.0 (X11)"), ("accept-language", "*"));
+        let mode = ("sec-fetch-mode", "cors");
+        for (headers, is_browser) in [
+            (&[chromium][..], true),
+            (&[("user-agent", "Nacos-Java-Client:v2.5.1"), language], true),
+            (&[language, mode, ("sec-fetch-site", "same-origin")], true),
+            (&[("user-agent", "node"), language, mode], false),
+            (&[("user-agent", "Nacos-Go-Client:v2.3.2")], false),
+            (&[], false),
+        ] {
+            assert_eq!(
+                is_suspected("page.example:8848", headers, Subject::Cluster),
+                is_browser,
+                "{headers:?}"
+            );
+        }
+        for host in [
+            "10.0.0.1:8848",
+            "[::1]",
+            "localhost",
+            "nacos:8848",
+            "Nacos.test",
+            "registry.example.com",
+            "console.example.com:1",
+        ] {
+            assert!(!is_suspected(host, &[chromium], Subject::Cluster), "{host}");
+        }
+        for host in [
+            "a.nacos.test",
+            "page.",
+            "localhost.example",
+            "nacos:x@page.example",
+        ] {
+            assert!(is_suspected(host, &[chromium], Subject::Cluster), "{host}");
+            assert!(!is_suspected(host, &[chromium], Subject::Public), "{host}");
         }
     }
 

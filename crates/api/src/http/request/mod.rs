@@ -10,6 +10,7 @@
 //! | `cors_and_csrf.rs` | what web pages may do: CORS, CSRF, DNS rebinding |
 
 pub mod body;
+pub(crate) mod class_rule;
 pub mod client_address;
 pub mod cors_and_csrf;
 pub mod credentials;
