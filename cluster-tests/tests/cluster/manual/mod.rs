@@ -1,6 +1,7 @@
 //! Generates the tables of `metrics.md` from what a node serves. The page only decides where each metric has its row.
 
 mod generated_tables;
+mod library;
 
 use std::collections::BTreeMap;
 
