@@ -25,10 +25,12 @@ pub(super) fn login(draft: &Draft) -> Login {
     draft.access.auth.unwrap_or(Login::Off)
 }
 
+/// Both classes reach the same data, so closing one closes the other, unless a setting opens it.
 fn closed_classes(draft: &Draft) -> ClosedClasses {
+    let (administrator, console) = (draft.access.auth_admin_api, draft.access.auth_console_api);
     ClosedClasses {
-        administrator: draft.access.auth_admin_api,
-        console: draft.access.auth_console_api,
+        administrator: administrator.or(console) == Some(true),
+        console: console.or(administrator) == Some(true),
     }
 }
 
@@ -51,8 +53,8 @@ pub(super) fn users(
 ) -> Result<UserSettings, ConfigError> {
     let need_users = [
         ("auth", login(draft) != Login::Off),
-        ("auth_admin_api", draft.access.auth_admin_api),
-        ("auth_console_api", draft.access.auth_console_api),
+        ("auth_admin_api", draft.access.auth_admin_api == Some(true)),
+        ("auth_console_api", draft.access.auth_console_api == Some(true)),
         ("admin_password", draft.access.admin_password.is_some()),
         ("admin_password_file", draft.access.admin_password_file.is_some()),
         ("ldap_urls", draft.ldap.ldap_urls.is_some()),

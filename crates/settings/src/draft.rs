@@ -82,7 +82,8 @@ impl Draft {
     /// True when the cluster has, or is about to get, accounts that protect something.
     pub(crate) fn has_logins(&self) -> bool {
         let access = &self.access;
-        access.auth.is_some_and(|auth| auth != Login::Off) || access.auth_admin_api || access.auth_console_api
+        access.auth.is_some_and(|auth| auth != Login::Off)
+            || [access.auth_admin_api, access.auth_console_api].contains(&Some(true))
     }
 
     /// The setting of `key`, if the key was given.

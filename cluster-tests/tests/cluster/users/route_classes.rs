@@ -43,10 +43,10 @@ const OF_CLIENTS: [&str; 30] = [
 ];
 const NAMED: &str = "dataId=a&group=g&tenant=";
 
-async fn closed(flags: &[&str]) -> Cluster {
-    let builder = flags
-        .iter()
-        .fold(Cluster::builder(1), |builder, flag| builder.flag(flag, "true"));
+async fn closed(flags: &[(&str, &str)]) -> Cluster {
+    let builder = flags.iter().fold(Cluster::builder(1), |builder, (name, value)| {
+        builder.flag(name, value)
+    });
     let cluster = builder.start().await;
     cluster
         .node(0)
@@ -79,7 +79,7 @@ async fn is_refused(http: &Http, operation: &str) -> Result<bool> {
 
 #[tokio::test]
 async fn de_2_each_route_has_a_class_and_only_those_of_clients_stay_open() -> Result<()> {
-    let cluster = closed(&["--auth-admin-api", "--auth-console-api"]).await;
+    let cluster = closed(&[("--auth-admin-api", "true")]).await;
     let http = cluster.node(0).http();
     let (document, mut open) = (http.get_json("/nacos/openapi.json").await?, BTreeSet::new());
     for (name, operation) in operations(&document)? {
@@ -105,7 +105,7 @@ async fn de_2_each_route_has_a_class_and_only_those_of_clients_stay_open() -> Re
 
 #[tokio::test]
 async fn de_2_parameters_that_select_the_calls_of_a_console_are_closed_with_it() -> Result<()> {
-    let cluster = closed(&["--auth-console-api"]).await;
+    let cluster = closed(&[("--auth-console-api", "true"), ("--auth-admin-api", "false")]).await;
     let (stranger, operator) = (cluster.node(0).http(), cluster.node(0).operator());
     for (method, query) in [
         ("GET", "export=true"),
@@ -127,7 +127,7 @@ async fn de_2_parameters_that_select_the_calls_of_a_console_are_closed_with_it()
         .call(&format!("GET /nacos/v1/cs/configs?{NAMED}"))
         .await?;
     ensure!(read.text == "password=1", "{read:?}");
-    // Each setting closes its own class.
+    // The operator has opened the other class.
     stranger
         .call("GET /nacos/v1/ns/service/names")
         .await?

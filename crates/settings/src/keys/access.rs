@@ -20,9 +20,9 @@ topic! {
     auth: Login = optional "off on loopback; else required", "off, warn or on", login,
         "whether clients must log in. `warn` serves everybody, and counts and logs the calls that `on` would refuse. Unless `bind` is \
          a loopback address, the node [does not start](../operate/security.md#say-whether-callers-log-in) without this key";
-    auth_admin_api: bool = value "false", "true or false", truth,
+    auth_admin_api: bool = optional "as auth_console_api, or false", "true or false", truth,
         "ask for a login on the [routes for administrators](../operate/security.md#classes-of-routes), also while `auth` is not `on`";
-    auth_console_api: bool = value "false", "true or false", truth,
+    auth_console_api: bool = optional "as auth_admin_api, or false", "true or false", truth,
         "the same for the routes for consoles, the native API among them";
     admin_password: Secret = secret "none", "text", password,
         "password of the first administrator, `nacos`. Has no effect once the cluster has an administrator";
