@@ -68,6 +68,7 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("webhooks", operators::webhooks),
     feature!("why", operators::why),
     feature!("review", operators::review),
+    feature!("TLS between members", operators::member_tls),
 ];
 
 pub(super) const BRIDGE_FEATURES: &[Feature] = &[

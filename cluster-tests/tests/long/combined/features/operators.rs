@@ -1,4 +1,4 @@
-//! What operators rely on: webhooks, `why`, and a rule that asks for a review.
+//! What operators rely on: webhooks, `why`, a rule that asks for a review, and TLS between members.
 
 use std::time::Instant;
 
@@ -180,4 +180,22 @@ pub(super) async fn review(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
         result = approval => result,
         _ = join_all(bypasses) => Ok(()),
     }
+}
+
+/// No failure makes a member fall back to clear text.
+pub(super) async fn member_tls(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
+    judge.is_set_up.set(true);
+    judge.is_busy.set(true);
+    after(&stage.timeline.repaired, secs(30)).await;
+    for node in 0..N_MEMBERS {
+        let count = async |name| {
+            let metric = format!("rollcall_tls_{name}_total{{side=\"members\"}}");
+            stage.west.http(node).metric(&metric).await
+        };
+        let (encrypted, clear) = (count("handshakes").await?, count("clear_text_connections").await?);
+        let result = (encrypted > 0.0 && clear == 0.0).then_some(());
+        let result = result.with_context(|| format!("{encrypted} connections had TLS, and {clear} had none"));
+        judge.check(&format!("node {node}"), result);
+    }
+    Ok(())
 }
