@@ -44,7 +44,7 @@ test('the sign-in keeps the link, opens over the page when the session ends, and
   expect(await page.evaluate(() => sessionStorage.getItem('rollcall.draft.any'))).toBeNull();
 });
 
-test('behind a proxy, an anonymous change names its setting, and the first administrator may make it @long', async ({
+test('behind a proxy, an anonymous page names its setting, and the first administrator may use it @long', async ({
   newUser,
 }) => {
   const cluster = await Cluster.start(1, ['--operator-token-file', 'data/operator.token']);
@@ -52,18 +52,15 @@ test('behind a proxy, an anonymous change names its setting, and the first admin
   const { page } = user;
   try {
     const url = await cluster.proxyUrl({ host: 'console.test', prefix: '/tools/registry' });
-    await user.open({ url, path: '/services?namespace=public' });
     user.expectStatus(403);
+    await user.open({ url, path: '/services?namespace=public' });
     const create = async () => {
       await page.getByRole('button', { name: 'Create service' }).click();
       await page.getByLabel('Name', { exact: true }).fill('orders');
       await page.keyboard.press('Enter');
     };
-    await create();
-    await expect(page.getByRole('alert')).toContainText(`allowed_origins = ["${new URL(url).origin}"]`);
-    await page.getByRole('button', { name: 'Cancel' }).click();
-
-    await page.getByRole('button', { name: 'Sign in' }).click();
+    const refusal = page.getByRole('alert').filter({ hasText: `allowed_origins = ["${new URL(url).origin}"]` });
+    await refusal.first().getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('button', { name: 'Create the first administrator' }).click();
     await page.getByLabel('Setup secret').fill(/setup_secret=(\S+)/.exec(cluster.node(0).log())?.[1] ?? '');
     await page.getByLabel('New password').fill(ADMINISTRATOR.password);

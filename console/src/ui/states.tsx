@@ -70,7 +70,8 @@ export function ErrorNotice({ error, onRetry, offersSignIn = true }: ErrorProps)
   const errorText = useErrorText();
   if (!error) return null;
   const failure = error instanceof ApiError ? error : undefined;
-  const signIn = offersSignIn && failure?.status === 401 && (
+  const needsSignIn = failure?.status === 401 || failure?.code === 'originNotAllowed';
+  const signIn = offersSignIn && needsSignIn && (
     <Button small onPress={askToSignIn}>
       {t.signIn}
     </Button>

@@ -38,7 +38,7 @@ pub enum ErrorCode {
     Unauthenticated,
     /// 403: the caller lacks the right that the message names.
     Forbidden,
-    /// 403: a caller without a session may change nothing from this page or under this host name, unless the setting
+    /// 403: a caller without a session may change nothing from this page, or do nothing under this host name, unless the setting
     /// `allowed_origins` has the origin of the page.
     OriginNotAllowed,
     /// 404: the thing that the request names does not exist.
