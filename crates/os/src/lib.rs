@@ -10,6 +10,7 @@ pub mod files;
 pub mod host_names;
 pub mod machine_load;
 pub mod memory_use;
+pub mod mounts;
 pub mod name_servers;
 pub mod service_manager;
 pub mod signals;

@@ -8,6 +8,7 @@
 //! systemd informed.
 
 mod client_app;
+mod data_dir;
 pub mod log;
 #[cfg(test)]
 mod metrics_tests;

@@ -1,6 +1,5 @@
 //! Starts all parts of the process in order, connects them, and ends them.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,7 +35,6 @@ use rollcall_runtime::task_wait;
 use rollcall_runtime::ticks;
 use rollcall_runtime::udp_push::Udp;
 use rollcall_settings::address::host;
-use rollcall_settings::data_dir_names::{FileNames, StrangeData};
 use rollcall_settings::{ClientPort, Config, operator_token};
 use smol_str::SmolStr;
 use tokio::task::JoinSet;
@@ -45,6 +43,7 @@ use tokio_util::task::TaskTracker;
 use tracing::{error, info, warn};
 
 use crate::client_app::client_app;
+use crate::data_dir::{self, file_names, warn_of_strange_data};
 use crate::log::Log;
 use crate::ports;
 pub use crate::ports::Sockets;
@@ -76,14 +75,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let takes_free_ports = config.port == 0 || config.dns.as_ref().is_some_and(|dns| dns.address.port() == 0);
     let sockets = ports::open(&mut config)?;
     fit_to_memory(&mut config);
-    let (store, kept) = match &config.data_dir {
-        Some(dir) => {
-            let (store, kept) =
-                OperatorDataFile::open_at(file_names(&config, dir).operator_data(), Clock::start().now())?;
-            (Some(store), kept)
-        }
-        None => (None, KeptData::default()),
-    };
+    let (store, kept) = data_dir::open(&config)?;
     config.node.operators = operator_token::access(&config.operator_token)?;
     WebhookClient::check_files(&config.webhooks)?;
     rollcall_logins::start_check::check(&config.users)?;
@@ -448,27 +440,5 @@ fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
         access_log: config.access_log.clone(),
         events: config.events.clone(),
         webhooks: config.webhooks.clone(),
-    }
-}
-
-/// The files of this node in the data directory.
-fn file_names<'a>(config: &'a Config, dir: &'a Path) -> FileNames<'a> {
-    FileNames::new(dir, config.address(config.port)).advertised_as(&config.node.self_address)
-}
-
-/// Warns about data in the directory that belong to no member. There were more nodes, or this one had another port.
-fn warn_of_strange_data(config: &Config, members: &[SmolStr]) {
-    let found = config
-        .data_dir
-        .iter()
-        .flat_map(|dir| file_names(config, dir).strange_data(members));
-    for StrangeData { path, own } in found {
-        warn!(
-            path = %path.display(),
-            "data_dir has data that no member reads. If they are of other nodes that the cluster still needs, start those too. \
-             If this node had another port before, it starts without them: to use them, \
-             stop the node, move {own} away if it exists, and rename this path to {own}",
-            own = own.display()
-        );
     }
 }

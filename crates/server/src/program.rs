@@ -9,6 +9,7 @@ use tracing::warn;
 
 use crate::log::{self, Log};
 use crate::process;
+use crate::start_error::StartError;
 
 /// Hands the arguments to the command line, and starts a node when they name no subcommand. `version` is what `--version`
 /// prints after the name.
@@ -30,7 +31,10 @@ fn serve(config: Config) -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             complain(format_args!("{error:#}"));
-            ExitCode::FAILURE
+            match error.downcast_ref() {
+                Some(StartError::FirstStart(_)) => ExitCode::from(BAD_SETTINGS),
+                _ => ExitCode::FAILURE,
+            }
         }
     }
 }

@@ -34,6 +34,9 @@ pub enum StartError {
     /// The address server or the DNS name has no usable member list.
     #[error(transparent)]
     Members(#[from] ConfigError),
+    /// A new store would hide or lose data.
+    #[error("wrong setting: {0}")]
+    FirstStart(ConfigError),
     /// The store of operator data cannot be opened.
     #[error(transparent)]
     Store(#[from] OperatorDataError),

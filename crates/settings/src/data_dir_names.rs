@@ -146,6 +146,18 @@ impl<'a> FileNames<'a> {
         strange
     }
 
+    /// The folders of all stores but that of this node, each with the file of operator data that belongs to it.
+    pub(crate) fn other_stores(&self) -> Vec<(PathBuf, PathBuf)> {
+        let path = |kind: NamePattern, name: &str| self.dir.join(format!("{}{name}{}", kind.start, kind.end));
+        let all = names(self.dir, REPLICATED_STORE)
+            .map(|name| (path(REPLICATED_STORE, &name), path(OPERATOR_DATA, &name)));
+        let mut others: Vec<_> = all
+            .filter(|(store, _)| *store != self.replicated_store())
+            .collect();
+        others.sort();
+        others
+    }
+
     /// True when this part of a name may be that of `member`. It comes from the member's `bind`, which the address does not
     /// tell, so the port decides. With the port of this node, the files may be its own from an earlier address.
     fn may_read(&self, member: &str, name: &str) -> bool {

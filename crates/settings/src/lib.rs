@@ -26,6 +26,7 @@ pub mod environment;
 mod error;
 pub mod features;
 mod file;
+pub mod first_start;
 pub mod flags;
 pub mod keys;
 mod log_format;

@@ -304,6 +304,8 @@ async fn only_a_database_that_nacos_would_use_is_awaited() -> Result<()> {
 async fn the_log_and_an_import_warn_that_no_database_has_the_data() -> Result<()> {
     let home = home("spring.sql.init.platform=mysql\n")?;
     let builder = Cluster::builder(1).flag("--nacos-home", &home.path().to_string_lossy());
+    // The temporary directory may be no lasting one.
+    let builder = builder.flag("--data-dir", &home.path().join("data/rollcall").to_string_lossy());
     let cluster = builder.flag("--operator-token-file", TOKEN).start().await;
     let node = cluster.node(0);
     let is_warning = |line: &str| line.contains("WARN") && line.contains("data/rollcall holds the only copy");

@@ -128,8 +128,8 @@ impl ReplicatedStore {
             log_growth: LOG_GROWTH,
             seed,
         };
-        // Single nodes may share a directory without listing each other.
-        if members.len() > 1 || config.expected_members > Some(1) {
+        // Single nodes may share a directory without listing each other. `first_start::check` has checked those.
+        if config.is_cluster() || config.expected_members > Some(1) {
             let mut strange = names.strange_data(members).into_iter();
             if let Some(unread) = strange.find(|data| data.own == settings.dir) {
                 store.set_unread_store(unread.path);
