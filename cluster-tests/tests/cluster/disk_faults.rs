@@ -214,13 +214,13 @@ async fn a_member_with_a_full_disk_says_that_its_data_are_old_and_the_leader_rep
     eventually("both sides show it", PATIENCE, || shows(1.0)).await;
     let logs = cluster.node(0).log() + &cluster.node(1).log();
     ensure!(logs.contains("a member of the store makes no progress"), "{logs}");
-    ensure!(full.http().is_ready().await?, "the node serves everything else");
+    let http = full.http();
+    eventually("the node refuses", PATIENCE, || http.unready_for("storeOutdated")).await;
+    http.list(&Service::unique("discovery")).await?;
     full.disk().empty()?;
     eventually("the member catches up", PATIENCE, || shows(0.0)).await;
-    let reply = full
-        .http()
-        .call("GET /nacos/v1/cs/configs?group=g&dataId=a")
-        .await?;
+    full.ready().await;
+    let reply = http.call("GET /nacos/v1/cs/configs?group=g&dataId=a").await?;
     ensure!(reply.text == "new", "{reply:?}");
     Ok(())
 }

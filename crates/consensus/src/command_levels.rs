@@ -17,7 +17,7 @@ use crate::raft_types::NodeId;
 /// The level of the commands that all versions know. A member that says nothing has it.
 pub(crate) const FIRST: u8 = 1;
 /// The highest level that this version knows.
-pub(crate) const KNOWN: u8 = 11;
+pub(crate) const KNOWN: u8 = 12;
 
 /// Levels by member.
 pub(crate) type Levels = BTreeMap<NodeId, u8>;

@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use parking_lot::Mutex;
 use rollcall_os::blocking_work::run_blocking;
@@ -35,6 +36,8 @@ struct Kept {
 pub(crate) struct Identity {
     path: PathBuf,
     kept: Mutex<Kept>,
+    /// When the file was written. That happens for the last time when the node joins its group.
+    written: Mutex<Option<SystemTime>>,
 }
 
 impl Identity {
@@ -60,7 +63,8 @@ impl Identity {
             (None, None) => return Err(OpenError::damaged(&path, "the file is missing")),
         };
         let kept = Mutex::new(kept);
-        Ok(Identity { path, kept })
+        let written = Mutex::new(modified(&path));
+        Ok(Identity { path, kept, written })
     }
 
     /// The number of this node.
@@ -71,6 +75,11 @@ impl Identity {
     /// The group of this node.
     pub(crate) fn group(&self) -> Option<GroupId> {
         self.kept.lock().group
+    }
+
+    /// When this node has joined its group.
+    pub(crate) fn joined(&self) -> Option<SystemTime> {
+        self.group().and(*self.written.lock())
     }
 
     /// The path of the file, if that no longer exists. Blocks.
@@ -87,6 +96,8 @@ impl Identity {
                 let new = Kept { id: kept.id, group };
                 // The disk may hang, and others read the number meanwhile. Callers change the group one after the other.
                 write_framed(&identity.path, &new)?;
+                let written = modified(&identity.path);
+                *identity.written.lock() = written;
                 *identity.kept.lock() = new;
             }
             Ok(())
@@ -94,6 +105,10 @@ impl Identity {
         let done = run_blocking(set).await;
         done.unwrap_or_else(|panic| Err(io::Error::other(panic)))
     }
+}
+
+fn modified(path: &Path) -> Option<SystemTime> {
+    path.metadata().and_then(|file| file.modified()).ok()
 }
 
 /// The value in a file that [`write_framed`] has written. `None`: the file is damaged.

@@ -48,6 +48,7 @@ impl Admission {
     /// # Errors
     /// [`NodeError::Denied`] or [`NodeError::NoOperator`] when the sender has no right; [`NodeError::NotReady`],
     /// [`NodeError::Leaving`] or [`NodeError::Unlisted`] when the node does not serve such calls in its present state;
+    /// [`NodeError::StoreOutdated`] when another member would serve newer data;
     /// [`NodeError::Uninformed`] or [`NodeError::Awaits`] in place of an empty list that may be wrong;
     /// [`NodeError::Overridden`] or [`NodeError::Limited`] when operators have switched them off;
     /// [`NodeError::Overloaded`] while the process is too far behind; [`NodeError::Full`] while a member has too little
@@ -75,6 +76,9 @@ impl Admission {
             false => self.context.engine.stage(now),
         };
         check_stage(call, stage)?;
+        if self.context.is_outdated() && needs_current_store(call) {
+            return Err(NodeError::StoreOutdated);
+        }
         if self.context.engine.serving_source() == ServingSource::Nothing
             && reads_nothing(call, &self.context.registry)
         {
@@ -130,12 +134,38 @@ fn check_stage(call: &Call<'_>, stage: Stage) -> Result<(), NodeError> {
         // A client closes its connection when the node refuses its renewals. Then its instances would disappear.
         (CallChannel::Connection, Verb::Renew) => true,
         (CallChannel::Newcomer, _) => false,
+        _ if matches!(stage, Stage::Unlisted { .. }) && needs_current_store(call) => false,
         (_, Verb::Read | Verb::Subscribe) => can_read(stage),
         // A leaving node still serves the clients that are connected.
         (CallChannel::Connection, _) => stage == Stage::Leaving,
         (CallChannel::Request, _) => false,
     };
     is_passed.then_some(()).ok_or_else(|| refusal(stage))
+}
+
+/// True for the calls that a node refuses when it knows that its copy of the store is old: new connections, and reads of
+/// configurations over HTTP. Their callers try another node. A connected client does not: after a failed query, Java returns its
+/// local snapshot, or nothing.
+#[cold]
+fn needs_current_store(call: &Call<'_>) -> bool {
+    let is_stored = |subject: &Subject<'_>| {
+        matches!(
+            subject,
+            Subject::Configuration { .. }
+                | Subject::Configurations(_)
+                | Subject::Secrets { .. }
+                | Subject::AiResource { .. }
+                | Subject::AiResources(_)
+        )
+    };
+    match call.who {
+        _ if call.surface == Surface::Process => false,
+        CallChannel::Newcomer => true,
+        CallChannel::Connection => false,
+        CallChannel::Request => {
+            matches!(call.verb, Verb::Read | Verb::Subscribe) && call.subjects.iter().any(is_stored)
+        }
+    }
 }
 
 /// True when the caller would get an empty list, of instances or of services.

@@ -21,11 +21,17 @@ pub(crate) struct NodeContext {
     pub(crate) overload: Arc<Overload>,
     /// True while the cluster has a store whose data this node has never got.
     pub(crate) awaits_store: AtomicBool,
+    /// True while a ready member has newer data of the store than this node.
+    pub(crate) is_outdated: AtomicBool,
 }
 
 impl NodeContext {
     pub(crate) fn awaits_store(&self) -> bool {
         self.awaits_store.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.is_outdated.load(Ordering::Relaxed)
     }
 
     /// True when clients may have given this node up within this time, because it stood still or was too slow.
@@ -70,6 +76,7 @@ impl NodeContext {
             rights: Rights::new(&config),
             overload: Arc::new(Overload::new(config.busy_after)),
             awaits_store: AtomicBool::new(false),
+            is_outdated: AtomicBool::new(false),
             limits: Arc::new(Limits::with(&config.limits)),
             config,
         })

@@ -120,6 +120,9 @@ pub enum NodeError {
     /// No other member lists this node, so the node serves only reads.
     #[error("server is ISOLATION now, no other member lists it, please try another one!")]
     Unlisted,
+    /// A ready member has newer data of the store.
+    #[error("server is OUTDATED now, another member has newer data, please try another one!")]
+    StoreOutdated,
     /// This node is too far behind with its work.
     #[error("server is BUSY now, please try again later, or another one!")]
     Overloaded,

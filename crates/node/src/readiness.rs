@@ -23,6 +23,10 @@ impl Node {
         if self.context.rights.is_waiting() {
             reasons.push(UnreadyReason::PermissionsUnknown);
         }
+        // A node that starts is expected to be behind.
+        if reasons.is_empty() && self.context.is_outdated() {
+            reasons.push(UnreadyReason::StoreOutdated);
+        }
         if !matches!(
             self.switches.effective().status,
             None | Some(ServerStatus::ReadOnly)
@@ -32,9 +36,10 @@ impl Node {
         reasons
     }
 
-    /// True when the node serves reads, writes and connections of clients, unless a switch refuses them.
+    /// True when the node does the work of a member. A switch or an outdated store may still make it refuse some calls.
     pub fn is_ready(&self) -> bool {
-        matches!(self.unready_reasons()[..], [] | [UnreadyReason::SwitchedOff])
+        let is_partial = |reason| matches!(reason, UnreadyReason::StoreOutdated | UnreadyReason::SwitchedOff);
+        self.unready_reasons().into_iter().all(is_partial)
     }
 
     /// True when the node has all lists and the rights that it needs. A node may begin to leave before that.

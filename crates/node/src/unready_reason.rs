@@ -37,6 +37,8 @@ pub enum UnreadyReason {
     MissingKey,
     /// This node has no copy of the users and permissions.
     PermissionsUnknown,
+    /// A ready member has newer data of the store.
+    StoreOutdated,
     /// The switch `overriddenServerStatus` refuses reads.
     SwitchedOff,
 }
@@ -93,6 +95,7 @@ impl UnreadyReason {
                 "permissionsUnknown",
                 "this node has no copy of the users and permissions",
             ),
+            Self::StoreOutdated => ("storeOutdated", "another member has newer data of the store"),
             Self::SwitchedOff => ("switchedOff", "the switch overriddenServerStatus refuses reads"),
         }
     }

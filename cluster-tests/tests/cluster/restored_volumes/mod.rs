@@ -5,12 +5,11 @@ mod previous_release;
 
 use std::fs;
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use cluster_tests::command_line::rollcall;
 use cluster_tests::replicas::found_equal;
-use cluster_tests::{Cluster, Node, SdkClient, eventually};
+use cluster_tests::{Cluster, Node, eventually};
 
 use crate::backup::manual::{recipe, shell};
 use crate::store::{AGREED, settled, status_fails_with, store_folder};
@@ -114,27 +113,22 @@ async fn the_only_current_node_keeps_its_writes_says_so_and_is_recovered() -> Re
     first.http().eventually_publish("g", "b", "new").await;
     current.expect_divergence();
     current.start();
-    current.ready().await;
-    let client = SdkClient::start(nodes.map(Node::grpc_address).into(), 0).await;
+    let http = current.http();
+    let refuses = || eventually("the node refuses", AGREED, || http.unready_for("storeOutdated"));
+    refuses().await;
     let text = format!("{} has writes that the leader lacks", current.address());
     status_fails_with(&cluster, &text).await;
-    eventually("the client has moved", Duration::from_secs(30), || async {
-        ensure!(current.http().metric("rollcall_behind_moved_total").await? >= 1.0);
-        ensure!(
-            client
-                .server()
-                .is_some_and(|server| server != current.grpc_address())
-        );
-        Ok(())
-    })
-    .await;
+    http.call("GET /nacos/v1/cs/configs?group=g&dataId=a")
+        .await?
+        .with_status(503)?;
+    ensure!(current.client().await.is_err());
 
     current.kill();
     for n in 0..16 {
         first.http().eventually_publish("g", "c", &n.to_string()).await;
     }
     current.start();
-    current.ready().await;
+    refuses().await;
     ensure!(current.http().metric("rollcall_replicated_diverged").await? == 1.0);
     recover(&cluster, current).await?;
     serve(&nodes, "a", "day").await;

@@ -16,6 +16,8 @@ pub enum ProblemCode {
     NamespaceDrained,
     /// A note: the setting that `message` names has a well-known cluster secret. Its kind is `peerPortOpen`.
     ClusterSecretWellKnown,
+    /// A listener has the configuration in `subject`, which this new store has never had. Queries for it get 503. Its kind is `awaitsImport`.
+    ConfigurationMissing,
     /// The problem is what its kind says.
     #[serde(untagged)]
     Kind(ProblemKind),
@@ -47,6 +49,7 @@ impl From<Problem> for CodedProblem {
         let code = match problem.kind {
             ProblemKind::ReadBySites if problem.until.is_some() => ProblemCode::NamespaceDrained,
             ProblemKind::PeerPortOpen if problem.message.is_some() => ProblemCode::ClusterSecretWellKnown,
+            ProblemKind::AwaitsImport if problem.subject.is_some() => ProblemCode::ConfigurationMissing,
             kind => ProblemCode::Kind(kind),
         };
         CodedProblem { code, problem }

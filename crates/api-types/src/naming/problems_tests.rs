@@ -63,9 +63,13 @@ fn each_kind_and_each_code_has_a_row_in_the_page_on_recovery() {
             .is_note()
     };
     let kinds = names(schemars::schema_for!(ProblemKind), "oneOf");
-    let (mut notes, problems): (BTreeSet<_>, BTreeSet<_>) = kinds.into_iter().partition(is_note);
-    // So far, only notes have codes of their own.
-    notes.extend(names(schemars::schema_for!(ProblemCode), "anyOf"));
+    let (mut notes, mut problems): (BTreeSet<_>, BTreeSet<_>) = kinds.into_iter().partition(is_note);
+    for code in names(schemars::schema_for!(ProblemCode), "anyOf") {
+        match code.as_str() {
+            "configurationMissing" => problems.insert(code),
+            _ => notes.insert(code),
+        };
+    }
     for (heading, names) in [("### Problems", problems), ("### Notes", notes)] {
         let documented = rows(heading).map(|row| row.split('`').nth(1).unwrap().to_owned());
         assert_eq!(names, documented.collect());

@@ -301,6 +301,7 @@ impl From<NodeError> for Failure {
             | NodeError::Overridden(_)
             | NodeError::Limited(_)
             | NodeError::Unlisted
+            | NodeError::StoreOutdated
             | NodeError::Overloaded
             | NodeError::Full
             | NodeError::OverLimit(_)

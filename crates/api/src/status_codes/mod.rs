@@ -3,16 +3,15 @@
 mod codes;
 pub(crate) mod left_out;
 mod of_ai;
+mod of_configurations;
 mod of_operators;
 mod of_users;
 
 use std::fmt;
 
 use http::{HeaderValue, StatusCode};
-use rollcall_consensus::StoreError;
 use rollcall_core::limits::InstanceFault;
 use rollcall_core::{AboveLimit, Limit, Violation};
-use rollcall_domain::configs::refusal::Refusal;
 use rollcall_node::MemberState;
 use rollcall_node::error::NodeError;
 use rollcall_node::rights::Denial;
@@ -304,6 +303,7 @@ impl From<&NodeError> for HttpFailure {
             NodeError::Leaving => Self::not_serving(MemberState::Down),
             NodeError::Overridden(status) => Self::not_serving(status.name()),
             NodeError::Unlisted => Self::not_serving(MemberState::Isolated),
+            NodeError::StoreOutdated => Self::not_serving("OUTDATED"),
             NodeError::Overloaded => Self::not_serving("BUSY"),
             NodeError::Full | NodeError::Uninformed | NodeError::Awaits(_) | NodeError::CutOff => {
                 Self::new(HttpForm::State, StatusCode::SERVICE_UNAVAILABLE, text)
@@ -323,78 +323,6 @@ impl From<&NodeError> for HttpFailure {
             NodeError::NotStored(_) => Self::caused(text),
             NodeError::UnknownConnection | NodeError::NotNaming(_) => {
                 Self::text(StatusCode::INTERNAL_SERVER_ERROR, text)
-            }
-        }
-    }
-}
-
-impl From<&Refusal> for HttpFailure {
-    fn from(refusal: &Refusal) -> Self {
-        let invalid = |text| Self::new(HttpForm::Caused, StatusCode::BAD_REQUEST, text).with(Code::INVALID);
-        let text = refusal.to_string();
-        match refusal {
-            Refusal::Name(violation) => Self::from(violation.clone()),
-            Refusal::Blank { .. }
-            | Refusal::NoText(_)
-            | Refusal::TooLong { .. }
-            | Refusal::TooManyTags(_)
-            | Refusal::Tag(_)
-            | Refusal::Syntax { .. }
-            | Refusal::Address(_) => invalid(text),
-            Refusal::AboveLimit(above) => Self::from(*above),
-            Refusal::Conflict => {
-                Self::new(HttpForm::Caused, StatusCode::INTERNAL_SERVER_ERROR, text).with(Code::CONFLICT)
-            }
-            Refusal::Rule(_) => Self::new(HttpForm::Caused, StatusCode::FORBIDDEN, text).with(Code::DENIED),
-            Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
-                Self::new(HttpForm::Caused, StatusCode::CONFLICT, text).with(Code::CONFLICT)
-            }
-            Refusal::Secret(error) => {
-                let failure = Self::new(HttpForm::Caused, error.status(), text);
-                match error.status() {
-                    StatusCode::BAD_REQUEST => failure.with(Code::INVALID),
-                    StatusCode::FORBIDDEN => failure.with(Code::DENIED),
-                    StatusCode::CONFLICT => failure.with(Code::CONFLICT),
-                    _ => Self::text(error.status(), failure.text),
-                }
-            }
-            // Never 404: clients would delete their copies.
-            Refusal::NotImported | Refusal::Upstream(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
-            Refusal::Store(StoreError::TooLarge { .. }) => invalid(text),
-            Refusal::Store(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
-        }
-    }
-}
-
-impl From<Refusal> for HttpFailure {
-    fn from(refusal: Refusal) -> Self {
-        Self::from(&refusal)
-    }
-}
-
-impl From<Refusal> for GrpcFailure {
-    fn from(refusal: Refusal) -> Self {
-        let text = refusal.to_string();
-        match refusal {
-            Refusal::Name(violation) => Self::from(violation),
-            Refusal::Blank { .. }
-            | Refusal::NoText(_)
-            | Refusal::AboveLimit(_)
-            | Refusal::Store(StoreError::TooLarge { .. }) => Self::error(500, 400, text).typed(),
-            Refusal::TooLong { .. }
-            | Refusal::TooManyTags(_)
-            | Refusal::Tag(_)
-            | Refusal::Syntax { .. }
-            | Refusal::Address(_)
-            | Refusal::Conflict => Self::error(500, 500, text).typed(),
-            Refusal::Rule(_) => Self::error(500, 403, text).typed(),
-            Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
-                Self::error(500, 409, text).typed()
-            }
-            Refusal::Secret(error) => Self::error(500, error.status().as_u16().into(), text).typed(),
-            // Never 300: clients would delete their copies.
-            Refusal::NotImported | Refusal::Upstream(_) | Refusal::Store(_) => {
-                Self::error(500, 503, text).typed()
             }
         }
     }
@@ -439,6 +367,7 @@ impl From<&NodeError> for GrpcFailure {
                 Self::error(500, 300, text)
             }
             NodeError::Unlisted => Self::error(500, 300, "Server is isolated,please try another one."),
+            NodeError::StoreOutdated => Self::error(500, 300, text),
             NodeError::Overloaded => Self::error(500, 300, "Server is busy,please try another one."),
             NodeError::Full | NodeError::Uninformed | NodeError::Awaits(_) | NodeError::CutOff => {
                 Self::error(500, 300, text)

@@ -7,6 +7,8 @@
 //! | `write.rs`, [`upstream`], [`batch`] | the way of each change into the store; a server that takes it first; several changes at once |
 //! | `rule_checks.rs`, `listener_census.rs` | what the store must know to decide on rules, and what a refused writer is told |
 //! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
+//! | [`client_copies`], `unconfirmed.rs` | whether a listener with another MD5 hears of a change, now or later |
+//! | `missing.rs`, `marks.rs` | the names that an import or a new store still lacks |
 //! | `syntax_check.rs` | refuses a text with a wrong syntax, or warns |
 //! | `delivery_warnings.rs` | who would not get a content because of its secrets |
 //! | [`metadata`] | changes description and tags |
@@ -28,6 +30,7 @@ pub(crate) mod baselines;
 pub mod batch;
 mod change_counts;
 mod changed_keys;
+pub mod client_copies;
 pub mod clone;
 pub mod compare;
 pub(crate) mod delivery_warnings;
@@ -46,8 +49,10 @@ mod key_history;
 pub mod list;
 pub(crate) mod listener_census;
 pub mod listeners;
+mod marks;
 mod merge;
 pub mod metadata;
+pub(crate) mod missing;
 mod poll_succession;
 mod promote;
 mod refusal_details;
@@ -60,6 +65,7 @@ pub mod take_over;
 pub mod texts;
 pub mod transfer;
 mod unchanged;
+mod unconfirmed;
 mod undo;
 mod unpack;
 pub mod upstream;
@@ -71,9 +77,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use parking_lot::RwLock;
-use rollcall_consensus::parts::configurations::{
-    self as part, Action, Command, Entry, Outcome, Release, Which,
-};
+use rollcall_consensus::parts::configurations::{self as part, Action, Entry, Outcome, Release, Which};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
@@ -146,6 +150,8 @@ pub struct Configurations {
     pub fetches: fetches::Fetches,
     census: OnceLock<Arc<dyn ListenerCensus>>,
     upstream: RwLock<Option<Arc<dyn Upstream>>>,
+    marks: marks::Marks,
+    unconfirmed: unconfirmed::Unconfirmed,
 }
 
 counters! {
@@ -183,6 +189,8 @@ impl Configurations {
             fetches: fetches::Fetches::default(),
             census: OnceLock::new(),
             upstream: RwLock::default(),
+            marks: marks::Marks::default(),
+            unconfirmed: unconfirmed::Unconfirmed::default(),
             rules,
         }
     }
@@ -224,7 +232,7 @@ impl Configurations {
     /// copies on their disks when they hear this.
     ///
     /// # Errors
-    /// [`Refusal::NotImported`]; [`Refusal::Store`] when this member cannot know whether the configuration exists.
+    /// [`Refusal::NotImported`], [`Refusal::Missing`]; [`Refusal::Store`] when this member cannot know whether the configuration exists.
     pub async fn find(
         &self,
         key: &ConfigurationKey,
@@ -244,7 +252,11 @@ impl Configurations {
                 }
                 missing = Some(release.version);
             } else if is_newest {
-                return Ok(None);
+                // Operators must see that it does not exist, to publish it.
+                return reader
+                    .channel
+                    .map_or(Ok(()), |_| self.check_not_awaited(key))
+                    .map(|()| None);
             }
             self.catch_up().await?;
             if let Some(upstream) = self.upstream()
@@ -309,6 +321,8 @@ impl Configurations {
             ],
         );
         self.counts.metrics(out);
+        self.metrics_of_marks(out);
+        self.unconfirmed.metrics(out);
         self.changes.metrics(out);
         self.fetches.metrics(out);
         self.vault.metrics(out);
@@ -426,28 +440,9 @@ impl Configurations {
         Ok(self.submit_plain(action, &author, exec).await? == Outcome::Removed)
     }
 
-    /// Says that all configurations of a former server are here, or that there are none to bring.
-    ///
-    /// # Errors
-    /// [`Refusal::Store`].
-    pub async fn declare_complete(&self) -> Result<(), Refusal> {
-        self.write(Command::Complete).await.map(drop)
-    }
-
     /// Whether the settings of the former server name a database.
     pub fn replaces_database(&self) -> bool {
         self.rules.replaces_database
-    }
-
-    /// Refuses reads while the configurations of a former server are missing.
-    ///
-    /// # Errors
-    /// [`Refusal::NotImported`].
-    pub fn check_imported(&self) -> Result<(), Refusal> {
-        match self.rules.awaits_import && !self.table.is_complete() {
-            true => Err(Refusal::NotImported),
-            false => Ok(()),
-        }
     }
 
     /// The numbers of all entries in the history of a configuration, the newest first.

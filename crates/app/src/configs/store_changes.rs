@@ -31,15 +31,22 @@ impl Configurations {
             // The accounts have come with the configurations.
             node.refused_clients.redo_now(turn);
         }
-        let Change::Release { key, which, .. } = &change else {
+        if let Change::Marked(key, mark) = &change {
+            self.take_mark(&table_key(key), *mark);
+        }
+        let Change::Release { key, which, now } = &change else {
             self.table.take(change);
             return;
         };
         let is_formal = *which == Which::Formal;
+        let formal = is_formal.then(|| (table_key(key), now.is_none()));
         let rolled_out = Some(table_key(key)).filter(|key| self.rollouts.contains(key));
         let before_step = rolled_out.map(|key| self.table.releases(&key));
         let group = key.group.clone();
         let changed = self.table.take(change);
+        if let Some((key, is_removed)) = formal {
+            self.follow_in_marks(&key, is_removed, turn.now);
+        }
         for watch in self.group_watches.read().iter() {
             watch.note(Some(&group));
         }

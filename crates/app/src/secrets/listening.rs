@@ -55,6 +55,16 @@ impl Listener<'_> {
         configurations.vault().has_secrets(key) && is_refused() == Some(true)
     }
 
+    /// True when a query of the client would give it another content than that with the stored MD5 `said`, which is empty for none.
+    pub fn differs(self, key: &ConfigurationKey, said: Option<&str>) -> bool {
+        let configurations = self.app.configurations();
+        match configurations.table().release(key, self.reader) {
+            Some(release) => said != Some(&release.md5_text()) && !self.is_withheld(key),
+            // A content that is only on the former server, or only at the clients, has not changed.
+            None => said != Some("") && configurations.check_not_awaited(key).is_ok(),
+        }
+    }
+
     fn is_recipient(self, key: &ConfigurationKey) -> bool {
         let exec = self.app.executor();
         exec.node()

@@ -15,10 +15,12 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use crate::application::Application;
+use crate::configs::client_copies::confirm_copies;
 use crate::configs::initial::{self, InitialError};
+use crate::configs::missing::save_marks;
 use crate::naming::persistent_instances;
 use crate::sites::polls;
-use crate::startup::store_gate;
+use crate::startup::{newer_members, store_gate};
 use crate::store::fallback_values;
 use crate::store::leader_wait::{LEADER, RETRY_INTERVAL};
 use crate::{events, review, rules, secrets};
@@ -157,6 +159,9 @@ fn start_tasks(app: &Application, failure: oneshot::Sender<InitialError>) {
     ));
     tokio::spawn(SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))));
     tokio::spawn(SUPERVISOR.service("lag of the store", Box::pin(report_lag(app.clone()))));
+    tokio::spawn(SUPERVISOR.service("newer members", Box::pin(newer_members::watch(app.clone()))));
+    tokio::spawn(SUPERVISOR.service("copies of listeners", confirm_copies(app.clone())));
+    tokio::spawn(SUPERVISOR.service("missing configurations", save_marks(app.clone())));
     // Without a store, this task has nothing to follow.
     let app = app.clone();
     tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));

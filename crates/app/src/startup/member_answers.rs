@@ -8,6 +8,7 @@ use crate::cluster;
 use crate::events::history::EventSearch;
 use crate::naming;
 use crate::request::member_questions::{Question, answer};
+use crate::startup::newer_members::StorePosition;
 use crate::status;
 use crate::why::refusals::RefusalsHere;
 
@@ -58,6 +59,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<cluster::process::LogLevels>(),
     question_row::<cluster::process::Settings>(),
     question_row::<cluster::store::StoreView>(),
+    question_row::<StorePosition>(),
 ];
 
 /// The questions that do not wait behind clients: without their answers, `status` would blame the network.

@@ -1,6 +1,7 @@
 //! The second step of `status`: finds the problems and notes. A new check is one function, and one row of a table here.
 
-use rollcall_api_types::naming::{CodedProblem, Problem, ProblemKind};
+use rollcall_api_types::Time;
+use rollcall_api_types::naming::{CodedProblem, Problem, ProblemCode, ProblemKind};
 use rollcall_consensus::Role;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::registry::{Record, RecordKey};
@@ -38,7 +39,8 @@ const CHECKS: &[Check] = &[
 ];
 
 /// The checks whose findings have no `ProblemKind` of their own, but a `ProblemCode`. Each leaves out what the caller may not see.
-const CODED_CHECKS: &[fn(&Reports<'_>) -> Vec<CodedProblem>] = &[site_problems::drains];
+const CODED_CHECKS: &[fn(&Reports<'_>) -> Vec<CodedProblem>] =
+    &[site_problems::drains, missing_configurations];
 
 /// The checks of what only one member knows. Each member runs them for its report.
 const MEMBER_CHECKS: &[fn(Asked<'_>) -> Vec<Problem>] =
@@ -133,6 +135,19 @@ fn bridge(reports: &Reports<'_>) -> Vec<Problem> {
 fn awaited_import(reports: &Reports<'_>) -> Vec<Problem> {
     let is_awaited = reports.asked.app.configurations().check_imported().is_err();
     Vec::from_iter(is_awaited.then(|| Problem::new(ProblemKind::AwaitsImport)))
+}
+
+fn missing_configurations(reports: &Reports<'_>) -> Vec<CodedProblem> {
+    let missing = reports.asked.app.configurations().missing().into_iter();
+    let shown = missing.filter(|(key, _)| is_wanted(reports.asked, key));
+    let problems = shown.map(|(key, since)| Problem {
+        subject: Some(names::configuration_name(&key)),
+        since: Some(Time(since)),
+        ..Problem::new(ProblemKind::AwaitsImport)
+    });
+    problems
+        .map(|it| CodedProblem::new(ProblemCode::ConfigurationMissing, it))
+        .collect()
 }
 
 fn paused_rollouts(reports: &Reports<'_>) -> Vec<Problem> {

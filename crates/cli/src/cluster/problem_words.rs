@@ -29,6 +29,13 @@ pub(crate) fn sentence(CodedProblem { code, problem, .. }: &CodedProblem) -> Str
             format!("the {message} of {node} is a well-known sample"),
             "Anybody can join. See docs/operate/tls.md#change-the-cluster-secret".into(),
         ),
+        ProblemCode::ConfigurationMissing => (
+            format!(
+                "a listener has {}, which this new store has never had",
+                problem.subject.as_ref().map(short_name).unwrap_or_default()
+            ),
+            "Queries for it get 503, so that clients keep their copies. Restore a backup, publish it, or run `rollcall config complete`".into(),
+        ),
         _ => (finding(problem), advice(problem)),
     };
     let since = problem.since.map(|since| format!(", for {}", age(since)));
@@ -171,7 +178,7 @@ fn advice(problem: &Problem) -> String {
         Kind::NoLeader => "See `rollcall store`".into(),
         Kind::NodeAway => "Fewer nodes can fail now. See `rollcall members`".into(),
         Kind::ClockAhead | Kind::ClockBehind => "The other members refuse it. Set its clock".into(),
-        Kind::LinkFailing => "It may serve old data and fail writes. Check its network, MTU and load".into(),
+        Kind::LinkFailing => "It may refuse clients and fail writes. Check its network, MTU and load".into(),
         Kind::NodeImpaired => "Others own its services meanwhile. Check its network and its disk, and its CPU load".into(),
         Kind::ReplicasDiffer => "Until then, what a client gets depends on its node".into(),
         Kind::DiskSlow => "Relieve the disk, or move data_dir to a faster one".into(),

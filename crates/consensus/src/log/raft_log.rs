@@ -29,7 +29,8 @@ use super::{open, write};
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::local_faults::LocalFaults;
-use crate::raft_types::{Entry, NodeId, Position, StorageError, Types, Vote, fatal, size_of};
+use crate::parts::{Command, configurations};
+use crate::raft_types::{Entry, NodeId, Position, Proposal, StorageError, Types, Vote, fatal, size_of};
 
 /// Pause after a failed write.
 const WRITE_BACKOFF: Duration = Duration::from_millis(500);
@@ -98,7 +99,7 @@ impl RaftLog {
         index.vote.unwrap_or_default() == Vote::default() && index.last().is_none()
     }
 
-    /// True when the log proves that its group never had a write, nor another member than `own`. May read the disk.
+    /// True when the log proves that its group never had another member than `own`, nor a write but marks of names. May read the disk.
     pub(crate) fn is_unused(&self, own: NodeId) -> bool {
         let n_entries = self.last().next_index();
         if n_entries == 0 || self.index.read().purged.is_some() {
@@ -107,7 +108,17 @@ impl RaftLog {
         let is_own = |entry: &Entry| match &entry.payload {
             EntryPayload::Blank => true,
             EntryPayload::Membership(members) => members.nodes().all(|(id, _)| *id == own),
-            EntryPayload::Normal(_) => false,
+            // Listeners cause these, for example at a member's replacement that has first started without its list.
+            EntryPayload::Normal(Proposal::Writes(writes)) => {
+                writes.iter().all(|write| {
+                    let command = postcard::from_bytes(&write.command);
+                    matches!(
+                        command,
+                        Ok(Command::Configurations(configurations::Command::Mark(_)))
+                    )
+                }) && !writes.is_empty()
+            }
+            EntryPayload::Normal(Proposal::Piece(_)) => false,
         };
         let found = self.index.read().entries(0, n_entries);
         let entries = found.or_else(|reading| reading.read(MESSAGE));

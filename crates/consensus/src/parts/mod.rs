@@ -211,6 +211,7 @@ impl Command {
                 Plain::SetRule(_) | Plain::RemoveRule(_) => 5,
                 Plain::RuledBatch(..) | Plain::SetEnforcingRule(_) => 6,
                 Plain::Evict(_) => configurations::EVICTION_LEVEL,
+                Plain::Mark(_) => configurations::MARK_LEVEL,
             },
             Command::Users(command) => level_of_users(command),
             Command::Webhooks(command) => match command {
@@ -285,7 +286,8 @@ impl Command {
                 | Plain::SetRule(_)
                 | Plain::SetEnforcingRule(_)
                 | Plain::RemoveRule(_)
-                | Plain::Evict(_) => false,
+                | Plain::Evict(_)
+                | Plain::Mark(_) => false,
             },
             Command::Rollouts(command) => match command {
                 rollouts::Command::Start(..) => true,

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
+use std::time::SystemTime;
 
 use super::{Running, Store};
 use crate::rules::readiness::{self, Objection, Readiness};
@@ -28,6 +29,11 @@ impl Store {
         let node = &self.running()?.node;
         let mut others = node.members_of_other_groups().into_iter();
         Some(others.rfind(|other| !node.has_reused_address(other))?.address)
+    }
+
+    /// When this node has joined its store, which is at least as old. `None` while it is in none.
+    pub fn joined(&self) -> Option<SystemTime> {
+        self.running()?.node.identity.joined()
     }
 
     /// Whether a starting node may become ready.

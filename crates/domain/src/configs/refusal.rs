@@ -65,6 +65,12 @@ pub enum Refusal {
          `rollcall config complete` that there are none"
     )]
     NotImported,
+    /// A client has a copy of something that this new store has never had.
+    #[error(
+        "this new store has never had that name, but a client has a copy, so data may be lost. Restore a backup or publish it, \
+         or say with `rollcall config complete` that nothing is missing"
+    )]
+    Missing,
     /// A rule asks for a review or a rollout.
     #[error("{0}")]
     Rule(Box<RuleRefusal>),

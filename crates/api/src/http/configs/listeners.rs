@@ -141,12 +141,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let fetching = FetchingListener::new(None, client.app.clone());
     let listeners = &exec.node().configurations;
     listeners.poll(correlation_id, client, heard.collect(), exec.now());
-    let has_changed = |known: &&Known<'_>| {
-        let release = configurations.table().release(&known.key, &reader);
-        release.map(|release| release.md5_text()).unwrap_or_default() != known.md5
-            && !listener.is_withheld(&known.key)
-    };
-    let now: Vec<&Known<'_>> = known.iter().filter(has_changed).collect();
+    let now = changed_of(&known, listener).await;
     // The client fetches what the response names, perhaps at another node.
     let note_fetch = |key: &ConfigurationKey| {
         if let Some(release) = configurations.table().release(key, &reader) {
@@ -182,6 +177,21 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         .inspect(note_fetch);
     let changed = known.iter().filter(|known| Some(&known.key) == changed.as_ref());
     Ok(in_body(&changed.collect::<Vec<_>>()))
+}
+
+/// The configurations of whose change the client must hear at once.
+async fn changed_of<'a, 'b>(known: &'a [Known<'b>], listener: Listener<'_>) -> Vec<&'a Known<'b>> {
+    let mut changed = Vec::from_iter(known);
+    changed.retain(|known| listener.differs(&known.key, Some(&known.md5)));
+    let copies = changed
+        .iter()
+        .filter_map(|known| Some((known.key.clone(), read_md5(&known.md5)?)));
+    let (configurations, now) = (listener.app.configurations(), listener.app.executor().now());
+    let kept = configurations
+        .copies_to_keep(copies.collect(), listener.reader, now)
+        .await;
+    changed.retain(|known| !kept.contains(&known.key));
+    changed
 }
 
 /// What the sender of a poll says about itself.

@@ -68,7 +68,7 @@ fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let digests = node.reports.digests().into_iter();
     Ok(Reply::bare(&NodeState {
         address: this.map_or("", |member| &member.address),
-        ready: node.is_ready(),
+        ready: node.is_ready() && !node.store_lag.is_outdated(),
         unready_reasons: reasons.collect(),
         minority: node.minority.is_here(),
         epoch: this.map_or(0, |member| member.epoch),

@@ -13,6 +13,7 @@ use rollcall_ai::layout;
 use super::error::ArtifactError;
 use super::stored::{self, subject};
 use crate::application::Application;
+use crate::configs::Refusal;
 use crate::request::sender::Sender;
 
 /// What a client asks for. Empty texts name nothing.
@@ -55,6 +56,15 @@ pub async fn serve(
     }
     Box::pin(app.configurations().catch_up()).await?;
     let (manifest, _) = stored::manifest(app, id).await?;
+    if manifest.versions.is_empty() && !wanted.md5.is_empty() {
+        // After the loss of the store, the caller may have the last copy.
+        let lost = app
+            .configurations()
+            .lost(vec![id.manifest()], app.executor().now());
+        if !Box::pin(lost).await?.is_empty() {
+            return Err(Refusal::Missing.into());
+        }
+    }
     // As in Nacos, an unknown label gives the latest prompt, but no skill.
     let is_ignored = id.kind == ArtifactKind::Prompt && manifest.labelled(wanted.label).is_none();
     match manifest.served(wanted.version, if is_ignored { "" } else { wanted.label }) {

@@ -2,7 +2,7 @@
 
 use super::publish::{complete, holds};
 use super::rules::{self, Exemption, Reach, RuleViolation};
-use super::{Action, Command, Edit, Outcome, Which, history};
+use super::{Action, Command, Edit, Outcome, Which, history, marks};
 use crate::parts::instances;
 use crate::parts::rollouts::{edit_beside, has_gray_release};
 use crate::tables::{ReadRows, RowsError, Tables};
@@ -27,7 +27,8 @@ impl Command {
             | Command::SetRule(_)
             | Command::SetEnforcingRule(_)
             | Command::RemoveRule(_)
-            | Command::Evict(_) => return self,
+            | Command::Evict(_)
+            | Command::Mark(_) => return self,
         };
         Command::Batch(edits, exemption)
     }
@@ -52,6 +53,7 @@ impl Command {
             Command::Complete => complete(tables),
             Command::SetRule(rule) | Command::SetEnforcingRule(rule) => rules::set(tables, *rule),
             Command::RemoveRule(pattern) => rules::remove(tables, &pattern),
+            Command::Mark(wanted) => marks::set(tables, wanted),
             Command::Evict(numbers) => {
                 history::evict(tables, &numbers);
                 Outcome::Done

@@ -7,6 +7,7 @@
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
 //! | [`eviction`] | which of them give way when the history is full |
+//! | [`marks`] | the names that a new store lacks although listeners have copies |
 //! | [`reserved`] | the groups in which features keep their own data |
 //! | `author_name.rs` | the facts in the name of an author |
 //! | `look.rs` | what the rest of the program reads |
@@ -16,6 +17,7 @@ mod commands;
 pub mod eviction;
 mod history;
 mod look;
+pub mod marks;
 mod publish;
 pub mod reserved;
 mod reverts;
@@ -39,6 +41,8 @@ use crate::parts::instances;
 
 /// The level of [`Command::Evict`].
 pub const EVICTION_LEVEL: u8 = 8;
+/// The level of [`Command::Mark`].
+pub const MARK_LEVEL: u8 = 12;
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
 
@@ -213,6 +217,8 @@ pub enum Command {
     SetEnforcingRule(Box<Rule>),
     /// Removes the entries of the history with these numbers, which [`eviction::plan`] has chosen.
     Evict(Vec<u64>),
+    /// Notes which names are missing, or no longer are.
+    Mark(Vec<(Key, marks::Mark)>),
 }
 
 impl From<Edit> for Command {
@@ -316,6 +322,8 @@ pub enum Change {
     Recorded(Box<Recorded>),
     /// These are all rules now.
     Rules(Vec<Rule>),
+    /// A name has this mark now.
+    Marked(Key, marks::Mark),
 }
 
 impl Release {

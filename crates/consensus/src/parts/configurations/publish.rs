@@ -166,7 +166,7 @@ impl Change {
                 RULES => postcard::from_bytes(row.value.as_deref()?)
                     .ok()
                     .map(Change::Rules),
-                _ => None,
+                _ => super::marks::read(row),
             };
         }
         if row.table == CONFIGURATION_HISTORY {

@@ -32,7 +32,8 @@ impl Command {
             | Command::SetRule(_)
             | Command::SetEnforcingRule(_)
             | Command::RemoveRule(_)
-            | Command::Evict(_) => false,
+            | Command::Evict(_)
+            | Command::Mark(_) => false,
         }
     }
 }

@@ -395,6 +395,35 @@ impl World {
 }
 
 #[test]
+fn a_late_mark_of_a_missing_name_changes_nothing_and_marks_keep_their_bytes() {
+    use marks::Mark::{Had, Missing};
+    let mut world = World::new();
+    world.publish("text", |it| it.key = key("there"));
+    for (name, mark, is_set) in [
+        ("there", Missing(1), false),
+        ("a", Missing(1), true),
+        ("a", Missing(2), false),
+        ("a", Had, true),
+        ("a", Missing(3), false),
+    ] {
+        world.run(Command::Mark(vec![(key(name), mark)]));
+        let told = Vec::from_iter(world.changes.iter().filter_map(Change::read));
+        assert_eq!(
+            told,
+            Vec::from_iter(is_set.then(|| Change::Marked(key(name), mark)))
+        );
+    }
+    let command = parts::Command::from(Command::Mark(vec![(key("b"), Missing(7))]));
+    assert_eq!(command.level(), 12);
+    let name = postcard::to_stdvec(&key("b")).unwrap();
+    let bytes = postcard::to_stdvec(&command).unwrap();
+    assert_eq!(bytes, [&[1, 12, 1], &name[..], &[0, 7]].concat());
+    world.run(Command::Mark(vec![(key("b"), Missing(7))]));
+    assert_eq!(world.changes[0].key, [b"mark", &name[..]].concat());
+    assert_eq!(world.changes[0].value, Some(vec![0, 7]));
+}
+
+#[test]
 fn the_configurations_with_the_most_entries_give_way_first() {
     let mut world = World::new();
     for (name, n_times) in [("quiet", 2), ("lively", 30), ("busy", 200)] {

@@ -44,7 +44,8 @@ fn any_new_content(command: &Command, picks: &mut dyn FnMut(&Key, &[u8]) -> bool
             | Plain::SetRule(_)
             | Plain::SetEnforcingRule(_)
             | Plain::RemoveRule(_)
-            | Plain::Evict(_) => false,
+            | Plain::Evict(_)
+            | Plain::Mark(_) => false,
         },
         Command::Rollouts(rollouts::Command::Start(start, _)) => in_edit(&start.edit),
         Command::Bridge(bridge::Command::Copy(edit)) => in_edit(edit),

@@ -174,7 +174,7 @@ impl Table {
                 state.rules = rules.into();
                 return None;
             }
-            Change::Recorded(_) => return None,
+            Change::Recorded(_) | Change::Marked(..) => return None,
             Change::Release { key, which, now } => (key, which, now.map(Arc::from)),
         };
         let key = ConfigurationKey::new(&key.namespace, &key.group, &key.data_id);
@@ -367,6 +367,13 @@ impl Table {
     /// True when there is no configuration.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// When the oldest configuration was created, in milliseconds since 1970.
+    pub fn first_created(&self) -> Option<u64> {
+        let state = self.state.read();
+        let (_, key) = state.by_id.first_key_value()?;
+        Some(state.all.get(key)?.formal()?.created)
     }
 
     /// True when an operator has said that all configurations of a former server are here.

@@ -13,7 +13,7 @@ use rollcall_wire::json;
 use smol_str::SmolStr;
 
 use super::{reader, subject};
-use crate::grpc::handler::{Answer, Context, Request, sent};
+use crate::grpc::handler::{Context, Reply, Request, sent};
 use crate::status_codes::GrpcFailure;
 
 object! {
@@ -41,7 +41,7 @@ object! {
 }
 
 impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
-    type Done = Document;
+    type Done = Reply;
     const VERB: Verb = Verb::Subscribe;
     const IS_CONFIGURATION: bool = true;
 
@@ -60,7 +60,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         }
     }
 
-    fn handle(self, context: &Context<'_>) -> Answer {
+    fn handle(self, context: &Context<'_>) -> Result<Reply, GrpcFailure> {
         let (id, node) = (context.connection.id, context.exec.node());
         let contexts = self.contexts.0;
         node.limits().check(Limit::Batch, contexts.len())?;
@@ -68,11 +68,10 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         if !self.listen.0 {
             let keys: Vec<_> = contexts.into_iter().map(|(key, _)| key).collect();
             node.configurations.end(id, &keys, context.exec.now());
-            return Ok(answer(std::iter::empty()));
+            return Ok(answer(&[]).into());
         }
         context.sender.keep_allowed(&mut contexts, |(key, _)| key)?;
-        let configurations = context.app.configurations();
-        let (table, reader) = (configurations.table(), reader(context));
+        let reader = reader(context);
         let listener = Listener {
             app: context.app,
             reader: &reader,
@@ -88,38 +87,36 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         let heard = contexts
             .iter()
             .map(|(key, context)| (key.clone(), context.heard()));
-        let others = node
+        let mut others = node
             .configurations
             .listen(id, heard.collect(), context.exec.now())?;
         withheld
             .iter()
             .for_each(|key| node.configurations.withhold(id, key));
-        let changed = contexts.iter().filter(|(key, context)| {
-            let now = table.release(key, &reader).map(|release| release.md5_text());
-            // A text that is still on the former server has not changed.
-            let is_known = now.is_some() || configurations.check_imported().is_ok();
-            is_known
-                && sent(&context.md5) != Some(now.as_deref().unwrap_or_default())
-                && !listener.is_withheld(key)
-        });
-        let changed: Vec<_> = changed.collect();
-        let keys: Vec<_> = changed.iter().map(|(key, _)| key).collect();
-        node.configurations.expect_fetches(id, &keys, context.exec.now());
-        let changed = changed.iter().map(|(_, context)| Changed {
-            data_id: context.data_id.as_str(),
-            group: context.group.as_str(),
-            namespace: sent(&context.tenant),
-        });
+        contexts.retain(|(key, context)| listener.differs(key, sent(&context.md5)));
         // Do not compare these with the MD5 that the client has last named: it may have fetched another content since.
-        let others = others
-            .iter()
-            .filter(|(key, _)| context.sender.scope.shows(key) && !listener.is_withheld(key));
-        let others = others.map(|(key, heard)| Changed {
-            data_id: key.data_id(),
-            group: key.group(),
-            namespace: heard.namespace.as_deref(),
-        });
-        Ok(answer(changed.chain(others)))
+        others.retain(|(key, _)| context.sender.scope.shows(key) && !listener.is_withheld(key));
+        let changed = contexts.into_iter().map(|(key, context)| (key, context.heard()));
+        let mut changed: Vec<_> = changed.collect();
+        if changed.is_empty() {
+            return Ok(answer(&others).into());
+        }
+        let app = context.app.clone();
+        Ok(Reply::Later(Box::pin(async move {
+            let exec = app.executor();
+            let copies = changed
+                .iter()
+                .filter_map(|(key, heard)| Some((key.clone(), heard.md5?)));
+            let kept = app
+                .configurations()
+                .copies_to_keep(copies.collect(), &reader, exec.now())
+                .await;
+            changed.retain(|(key, _)| !kept.contains(key));
+            let keys: Vec<_> = changed.iter().map(|(key, _)| key).collect();
+            exec.node().configurations.expect_fetches(id, &keys, exec.now());
+            changed.append(&mut others);
+            Ok(answer(&changed))
+        })))
     }
 }
 
@@ -164,23 +161,17 @@ pub(crate) fn read_md5(text: &str) -> Md5 {
     digits.flatten().map(u128::to_be_bytes)
 }
 
-/// A changed configuration, named as the client has named it.
-struct Changed<'a> {
-    data_id: &'a str,
-    group: &'a str,
-    namespace: Option<&'a str>,
-}
-
-fn answer<'a>(changed: impl Iterator<Item = Changed<'a>>) -> Document {
+/// Names the changed configurations, each with its namespace as the client writes it.
+fn answer(changed: &[(ConfigurationKey, Heard)]) -> Document {
     let mut out = Document::default();
     out.extend_from_slice(OK_HEAD);
     json::member(&mut out, "changedConfigs");
-    json::list(&mut out, changed, |out, changed| {
+    json::list(&mut out, changed.iter(), |out, (key, heard)| {
         out.extend_from_slice(b"{\"group\":");
-        json::string(out, changed.group);
+        json::string(out, key.group());
         json::member(out, "dataId");
-        json::string(out, changed.data_id);
-        if let Some(namespace) = changed.namespace {
+        json::string(out, key.data_id());
+        if let Some(namespace) = &heard.namespace {
             json::member(out, "tenant");
             json::string(out, namespace);
         }
