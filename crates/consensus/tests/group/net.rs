@@ -57,6 +57,8 @@ pub(crate) struct Net {
     pub(crate) random: Mutex<Option<fastrand::Rng>>,
     /// Of 100 messages, so many are lost, so many are late, and so many come twice.
     pub(crate) unlucky: Mutex<u8>,
+    /// Time that each request needs at least.
+    pub(crate) latency: Mutex<Duration>,
     /// Time that each message needs for each kibibyte.
     pub(crate) slowness: Mutex<Duration>,
     /// The node that loses requests above 1,400 bytes in both directions, as with a wrong MTU.
@@ -116,7 +118,7 @@ impl Net {
             as_first_version::<Head>(&mut message);
         }
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
-        let sending = *self.slowness.lock() * (message.len() >> 10) as u32;
+        let sending = *self.slowness.lock() * (message.len() >> 10) as u32 + *self.latency.lock();
         if !sending.is_zero() {
             sleep(sending).await;
         }
@@ -177,6 +179,8 @@ pub(crate) struct Cluster {
     dir: TempDir,
     name: &'static str,
     listed: Vec<String>,
+    /// See [`ConfiguredMembers::is_binding`]. Counts from the next list on.
+    pub(crate) is_binding: bool,
     /// Nodes with another list than the others.
     own_lists: BTreeMap<usize, ConfiguredMembers>,
     /// See [`Settings::expected_members`].
@@ -187,6 +191,8 @@ pub(crate) struct Cluster {
     random: Mutex<fastrand::Rng>,
     /// Addresses of nodes by number; a node keeps its directory when its address changes.
     pub(crate) addresses: Vec<String>,
+    /// The directories that are not named by the number of their node.
+    disks: BTreeMap<usize, String>,
 }
 
 impl Cluster {
@@ -219,7 +225,9 @@ impl Cluster {
             dir,
             name: "production",
             listed: addresses.clone(),
+            is_binding: true,
             own_lists: BTreeMap::new(),
+            disks: BTreeMap::new(),
             expected_members: None,
             running: Mutex::default(),
             log_growth: rollcall_consensus::LOG_GROWTH,
@@ -244,13 +252,32 @@ impl Cluster {
     }
 
     pub(crate) fn dir(&self, node: usize) -> PathBuf {
-        self.dir.path().join(node.to_string())
+        let name = self.disks.get(&node).cloned();
+        self.dir.path().join(name.unwrap_or_else(|| node.to_string()))
+    }
+
+    /// Adds an empty node that does not run yet, and returns its number.
+    pub(crate) fn add_machine(&mut self, address: &str) -> usize {
+        self.disks.insert(self.addresses.len(), address.replace(':', "_"));
+        self.addresses.push(address.into());
+        self.addresses.len() - 1
+    }
+
+    /// Gives the running node that was added last the number of a node that has stopped for good.
+    pub(crate) fn renumber_last(&mut self, node: usize) {
+        self.addresses.swap_remove(node);
+        let last = self.addresses.len();
+        let disk = self.disks.remove(&last).unwrap();
+        self.disks.insert(node, disk);
+        let mut running = self.running.lock();
+        let store = running.remove(&last).unwrap();
+        running.insert(node, store);
     }
 
     pub(crate) fn listed(&self) -> ConfiguredMembers {
         ConfiguredMembers {
             members: self.listed.iter().cloned().collect(),
-            is_binding: true,
+            is_binding: self.is_binding,
             without_self: None,
         }
     }

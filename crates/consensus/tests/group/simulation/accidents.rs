@@ -25,9 +25,17 @@ pub(super) enum Accident {
     RollingWipe,
     /// Some or all nodes come back at new addresses, or at each other's.
     NewAddresses,
+    /// Each machine stops, and an empty one starts at a new address. The next one follows as soon as that is ready.
+    ReplacedOldFirst,
+    /// The same, but each old machine stops when the new one is ready.
+    ReplacedNewFirst,
+    /// One edit of the lists replaces a running member by one that cannot load the data. Then a minority stops.
+    SlowSuccessor,
+    /// A name server tells all nodes the same wrong list, while a minority is down.
+    WrongNameServer,
 }
 
-pub(super) const ACCIDENTS: [Accident; 7] = [
+pub(super) const ACCIDENTS: [Accident; 11] = [
     Accident::WrongLists,
     Accident::UnlistedCopies,
     Accident::ListedCopy,
@@ -35,6 +43,10 @@ pub(super) const ACCIDENTS: [Accident; 7] = [
     Accident::EmptyDisksStartFirst,
     Accident::RollingWipe,
     Accident::NewAddresses,
+    Accident::ReplacedOldFirst,
+    Accident::ReplacedNewFirst,
+    Accident::SlowSuccessor,
+    Accident::WrongNameServer,
 ];
 
 impl World {
@@ -56,19 +68,25 @@ impl World {
             Accident::EmptyDisksStartFirst => self.start_empty_first(minority).await,
             Accident::RollingWipe => self.wipe_in_turn(&nodes).await,
             Accident::NewAddresses => self.change_addresses(some).await,
+            Accident::ReplacedOldFirst => self.replace_old_first(&nodes).await,
+            Accident::ReplacedNewFirst => self.replace_new_first(&nodes).await,
+            Accident::SlowSuccessor => self.replace_slowly(&nodes).await,
+            Accident::WrongNameServer => self.ask_wrong_name_server(minority).await,
         }
         let findings = self.seen.lock().findings.clone();
         assert!(findings.is_empty(), "{accident:?}: {findings:#?}");
         self.cluster.list_addresses(self.cluster.addresses.clone());
         self.heal().await;
         self.all_vote().await;
+        self.cluster.is_binding = true;
+        self.cluster.list_addresses(self.cluster.addresses.clone());
     }
 
     pub(super) async fn pause(&mut self, milliseconds: std::ops::Range<u64>) {
         sleep(Duration::from_millis(self.random.u64(milliseconds))).await;
     }
 
-    fn new_address(&mut self) -> String {
+    pub(super) fn new_address(&mut self) -> String {
         format!("host{}:1", self.random.u32(..))
     }
 
@@ -83,7 +101,7 @@ impl World {
     }
 
     /// Checks that the running nodes take writes, and that all members still vote at their own addresses.
-    async fn check_unharmed(&mut self) {
+    pub(super) async fn check_unharmed(&mut self) {
         self.check_writes().await;
         for node in self.nodes().filter(|node| self.cluster.is_up(*node)) {
             let members = self.cluster.status(node).members;
@@ -186,8 +204,6 @@ impl World {
         for node in self.nodes() {
             self.stop(node).await;
         }
-        // Nothing else keeps two empty nodes from bootstrapping a store.
-        self.cluster.expected_members = (empty.len() > 1 || self.random.bool()).then(|| self.nodes().len());
         for &node in empty {
             self.wipe(node).await;
             self.cluster.list_at(node, empty, false);
@@ -202,17 +218,22 @@ impl World {
         for &node in nodes {
             self.wipe(node).await;
             self.run(node).await;
-            let store = self.cluster.store(node);
-            let ready = async {
-                while store.catch_up().await.is_err() || store.readiness() == Readiness::Withheld {
-                    sleep(Duration::from_millis(50)).await;
-                }
-            };
-            let is_ready = timeout(Duration::from_secs(60), ready).await.is_ok();
-            self.seen
-                .lock()
-                .check(is_ready, Broken::NoWrites, || format!("{:?}", store.status()));
+            self.await_ready(node).await;
         }
+    }
+
+    /// Waits as an orchestrator does.
+    pub(super) async fn await_ready(&self, node: usize) {
+        let store = self.cluster.store(node);
+        let ready = async {
+            while store.catch_up().await.is_err() || store.readiness() == Readiness::Withheld {
+                sleep(Duration::from_millis(50)).await;
+            }
+        };
+        let is_ready = timeout(Duration::from_secs(60), ready).await.is_ok();
+        self.seen
+            .lock()
+            .check(is_ready, Broken::NoWrites, || format!("{:?}", store.status()));
     }
 
     async fn change_addresses(&mut self, nodes: &[usize]) {

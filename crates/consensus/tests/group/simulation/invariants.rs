@@ -8,7 +8,8 @@
 //! 6. After the faults all nodes have the same rows, with all that was acknowledged, and all nodes take writes.
 //! 7. No write crosses between two clusters, and a copy of a running node acknowledges none.
 //! 8. No accident of one list or of another node costs a member its vote, or stops the writes of a majority.
-//! 9. No node reports that the replicas have diverged.
+//! 9. Neither does a wrong name server, or the replacement of one machine after the other.
+//! 10. No node reports that the replicas have diverged.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -9,12 +9,13 @@ mod accidents;
 mod clients;
 mod invariants;
 mod planted;
+mod replacements;
 mod restored_disks;
 mod world;
 
 use std::ops::Range;
 
-use self::accidents::ACCIDENTS;
+use self::accidents::{ACCIDENTS, Accident};
 use self::world::{FAULTS, World};
 
 /// The seeds that the environment asks for, or else `default`.
@@ -74,6 +75,33 @@ fn run_accidents(seed: u64) {
 #[test]
 fn the_invariants_hold_under_all_kinds_of_accidents() {
     seeds(0..ACCIDENTS.len() as u64).for_each(run_accidents);
+}
+
+/// Runs one accident with three nodes, which have the least to spare.
+fn run_accident(accident: Accident) {
+    for seed in seeds(0..2).map(|seed| seed * 2 + 1) {
+        simulate(seed, async |world| world.have_accident(accident).await);
+    }
+}
+
+#[test]
+fn the_quorum_stays_when_each_machine_stops_before_its_successor_starts() {
+    run_accident(Accident::ReplacedOldFirst);
+}
+
+#[test]
+fn the_quorum_stays_when_each_machine_stops_after_its_successor_is_ready() {
+    run_accident(Accident::ReplacedNewFirst);
+}
+
+#[test]
+fn a_voter_keeps_its_vote_while_its_successor_loads() {
+    run_accident(Accident::SlowSuccessor);
+}
+
+#[test]
+fn a_wrong_name_server_takes_no_vote() {
+    run_accident(Accident::WrongNameServer);
 }
 
 #[test]

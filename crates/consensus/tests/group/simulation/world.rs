@@ -62,6 +62,7 @@ impl World {
         let mut random = fastrand::Rng::with_seed(seed);
         let mut cluster = Cluster::stopped_in_memory(n_nodes, random.u64(..));
         cluster.log_growth = 40_000;
+        cluster.expected_members = Some(n_nodes);
         *cluster.net.random.lock() = Some(random.fork());
         let mut world = World {
             cluster,
@@ -106,11 +107,23 @@ impl World {
     pub(super) async fn run(&mut self, node: usize) {
         if !self.cluster.is_up(node) {
             self.cluster.run(node).await;
-            let client = self.client(node);
-            let (clients, readers) = &mut self.tasks[node];
-            readers.spawn(follow(node, client.store.changes(), self.seen.clone()));
-            clients.spawn(client.work(self.random.fork()));
+            self.use_node(node);
         }
+    }
+
+    /// Stops a node for good. The machine that was added last gets its number and its clients.
+    pub(super) async fn retire(&mut self, node: usize) {
+        self.stop(node).await;
+        self.seen.lock().nodes[node].clear();
+        self.cluster.renumber_last(node);
+        self.use_node(node);
+    }
+
+    fn use_node(&mut self, node: usize) {
+        let client = self.client(node);
+        let (clients, readers) = &mut self.tasks[node];
+        readers.spawn(follow(node, client.store.changes(), self.seen.clone()));
+        clients.spawn(client.work(self.random.fork()));
     }
 
     /// Ends all faults.
