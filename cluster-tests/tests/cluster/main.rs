@@ -65,6 +65,7 @@ mod store;
 mod store_accidents;
 #[cfg(feature = "full")]
 mod store_files;
+mod store_replacements;
 #[cfg(feature = "full")]
 mod store_snapshots;
 mod switches;

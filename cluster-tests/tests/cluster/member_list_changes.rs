@@ -310,6 +310,7 @@ async fn an_address_server_drives_a_cluster() -> Result<()> {
     let server = AddressServer::start().await?;
     let cluster = Cluster::builder(3)
         .address_server(&server)
+        .flag("--expected-members", "3")
         .flag("--address-server-interval", "500ms")
         .hold_back(2)
         .start()

@@ -421,25 +421,6 @@ async fn an_empty_node_that_finds_only_itself_waits_and_joins_the_old_store() ->
     are_unharmed(&cluster, &PRODUCTION).await
 }
 
-#[cfg(feature = "extended")]
-#[tokio::test]
-async fn without_an_expected_number_a_lone_empty_node_is_unready_beyond_the_gate_limit_and_then_founds()
--> Result<()> {
-    let server = AddressServer::start().await?;
-    let began = std::time::Instant::now();
-    let cluster = Cluster::builder(1).address_server(&server).launch();
-    prints(
-        cluster.node(0),
-        "store",
-        &["finds only itself", "Set expected_members"],
-    )
-    .await;
-    cluster.node(0).ready().await;
-    ensure!(began.elapsed().as_secs() >= 30);
-    cluster.node(0).http().eventually_publish("g", "a", "prod").await;
-    Ok(())
-}
-
 /// GF-2
 #[cfg(feature = "extended")]
 #[tokio::test]

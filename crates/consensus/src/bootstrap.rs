@@ -21,7 +21,7 @@ use crate::peers::Seen;
 use crate::raft_node::RaftNode;
 use crate::raft_types::NodeId;
 use crate::rules::admission::Rejection;
-use crate::rules::bootstrap_quorum::{self, DISCOVERY_TIMEOUT};
+use crate::rules::bootstrap_quorum;
 
 /// Time between two introductions.
 const HELLO_INTERVAL: Duration = Duration::from_millis(1_000);
@@ -154,12 +154,6 @@ enum BootstrapWait {
          that setting"
     )]
     FewerThanExpected { n_present: usize, n_expected: usize },
-    #[error(
-        "finds only itself in a member list that may be incomplete, and waits {} s for other members before it creates a \
-         store. Set expected_members to the size of the cluster",
-        DISCOVERY_TIMEOUT.as_secs()
-    )]
-    Alone,
     #[error("the store of the cluster is about to begin")]
     OtherInitiator,
 }
@@ -177,16 +171,15 @@ fn may_bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>) -> Result<b
     }
     let listed = node.listed.borrow().clone();
     let n_listed = listed.members.len();
-    let n_members = bootstrap_quorum::n_members(&listed, node.expected_members, node.began.elapsed());
+    let n_members = bootstrap_quorum::n_members(&listed, node.expected_members);
     let n_present = present.len() + 1;
     if n_present * 2 <= n_members {
-        return Err(match node.expected_members {
-            _ if n_members == n_listed => BootstrapWait::NoQuorum { n_present, n_listed },
-            Some(n_expected) => BootstrapWait::FewerThanExpected {
+        return Err(match n_members == n_listed {
+            true => BootstrapWait::NoQuorum { n_present, n_listed },
+            false => BootstrapWait::FewerThanExpected {
                 n_present,
-                n_expected,
+                n_expected: n_members,
             },
-            None => BootstrapWait::Alone,
         });
     }
     let is_first = present.keys().all(|address| *address > node.address);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 pub struct ConfiguredMembers {
     /// Advertised addresses, with the one of this node.
     pub members: BTreeSet<String>,
-    /// True when a file or a setting has this list. Only such lists remove a member from the group: a name server may forget
+    /// True when a file or a setting has this list. Only such lists remove a voter that answers: a name server may forget
     /// one, or know only those that run.
     pub is_binding: bool,
     /// A newer list, which this node cannot use because it lacks this node.

@@ -34,6 +34,12 @@ pub enum OpenError {
         /// What is wrong.
         what: String,
     },
+    /// An empty node cannot tell whether the list of a name server is complete.
+    #[error(
+        "expected_members is not set, and this node is empty. With member_dns or address_server it might find only itself, and \
+         create a second store. Set it to the size of the cluster, such as `expected_members = 3` or ROLLCALL_EXPECTED_MEMBERS=3"
+    )]
+    NoExpectedMembers,
     /// openraft does not start.
     #[error("the store does not start: {0}")]
     Raft(String),

@@ -61,6 +61,9 @@ fn open_files(settings: &Settings, new_id: NodeId, faults: &LocalFaults) -> Resu
             "the files of the log are missing",
         ));
     }
+    if log.is_pristine() && !settings.listed.is_binding && settings.expected_members.is_none() {
+        return Err(OpenError::NoExpectedMembers);
+    }
     let identity = Identity::open(dir, log.is_pristine().then_some(new_id))?;
     state.recover(log.purged(), log.last())?;
     Ok((identity, log, state, SavedLevels::open(dir)))

@@ -164,7 +164,7 @@ impl StoreProblem {
 
 fn awaited(keeping: &[String]) -> String {
     match keeping {
-        [] => "a leader that the others list, and that reaches all of its own list".into(),
+        [] => "a leader that the others list, and until each member of its list answers and votes".into(),
         _ => format!("the list of {}", keeping.join(" and ")),
     }
 }

@@ -84,6 +84,8 @@ pub(crate) struct RaftNode {
     /// True when openraft has begun to work for the group of this node, which then never changes. Held while the node
     /// decides to which group it belongs.
     pub(crate) has_joined: tokio::sync::Mutex<bool>,
+    /// Held during a change of the members, which takes several entries.
+    pub(crate) changing_members: tokio::sync::Mutex<()>,
     /// When the leader was last heard. At the leader: when a majority has last followed it.
     heard: Mutex<Instant>,
     pub(crate) heartbeat_gaps: Mutex<HeartbeatGaps>,
@@ -167,6 +169,7 @@ impl RaftNode {
             snapshots_in: SnapshotsIn::default(),
             faults: replication.faults,
             has_joined: tokio::sync::Mutex::new(false),
+            changing_members: tokio::sync::Mutex::default(),
             heard: Mutex::new(Instant::now()),
             heartbeat_gaps: Mutex::default(),
             has_asked: AtomicBool::new(false),

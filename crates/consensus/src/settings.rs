@@ -18,7 +18,8 @@ pub struct Settings {
     pub cluster: String,
     /// The members that the settings name.
     pub listed: ConfiguredMembers,
-    /// The number of members of which a majority must be here to bootstrap the store, if the list is shorter.
+    /// The number of members of which a majority must be here to bootstrap the store, if the list is shorter. An empty node
+    /// needs it if its list is not binding. Such a list never takes the store below this number of voters.
     pub expected_members: Option<usize>,
     /// Growth of the log after which a snapshot marker is written and old entries go, in bytes. Default [`LOG_GROWTH`].
     /// Texts move to a file of their own when they have an eighth of this size.

@@ -6,20 +6,16 @@ use crate::configured_members::ConfiguredMembers;
 
 /// Time after its start for which an empty node counts on more members than its list has. Name servers commonly keep an
 /// answer for 30 s.
-pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The number of members of which a majority must be here to bootstrap a store. `age` is the time since the start of the node.
-pub(crate) fn n_members(listed: &ConfiguredMembers, expected: Option<usize>, age: Duration) -> usize {
-    let assumed = if !listed.is_binding && age < DISCOVERY_TIMEOUT {
-        2
-    } else {
-        1
-    };
-    listed.members.len().max(expected.unwrap_or(assumed))
+/// The number of members of which a majority must be here to bootstrap a store.
+pub(crate) fn n_members(listed: &ConfiguredMembers, expected: Option<usize>) -> usize {
+    listed.members.len().max(expected.unwrap_or(1))
 }
 
 /// True while an empty node should wait for more members. For example, three are expected, but DNS returns only this
-/// node at first. One is no majority of three, so it waits up to 30 s for a longer answer.
+/// node at first. One is no majority of three, so it waits up to 30 s for a longer answer. `age` is the time since the
+/// start of the node.
 pub(crate) fn awaits_list(listed: &ConfiguredMembers, expected: Option<usize>, age: Duration) -> bool {
-    age < DISCOVERY_TIMEOUT && listed.members.len() * 2 <= n_members(listed, expected, age)
+    age < DISCOVERY_TIMEOUT && listed.members.len() * 2 <= n_members(listed, expected)
 }

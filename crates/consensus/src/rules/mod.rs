@@ -4,6 +4,7 @@ pub(crate) mod admission;
 pub(crate) mod bootstrap_quorum;
 pub(crate) mod clones;
 pub(crate) mod dropped_voters;
+pub(crate) mod next_step;
 pub(crate) mod readiness;
 #[cfg(test)]
 mod tests;

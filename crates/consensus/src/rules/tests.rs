@@ -155,8 +155,8 @@ fn a_voter_goes_when_most_of_the_others_have_dropped_it() {
 fn a_list_that_may_be_incomplete_counts_as_longer() {
     for (members, is_binding, expected, seconds, result) in [
         ("a", true, None, 0, (1, false)),
-        ("a", false, None, 29, (2, true)),
-        ("a", false, None, 30, (1, false)),
+        ("a", false, Some(3), 29, (3, true)),
+        ("a", false, Some(3), 30, (3, false)),
         ("a", false, Some(1), 0, (1, false)),
         ("a", true, Some(3), 0, (3, true)),
         ("ab", false, Some(5), 30, (5, false)),
@@ -168,10 +168,7 @@ fn a_list_that_may_be_incomplete_counts_as_longer() {
             without_self: None,
         };
         let age = Duration::from_secs(seconds);
-        let found = (
-            n_members(&listed, expected, age),
-            awaits_list(&listed, expected, age),
-        );
+        let found = (n_members(&listed, expected), awaits_list(&listed, expected, age));
         assert_eq!(found, result, "{listed:?} {expected:?} {age:?}");
     }
 }

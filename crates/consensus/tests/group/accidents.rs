@@ -147,12 +147,8 @@ async fn five_nodes_shrink_to_any_one_when_most_have_read_its_list() {
 
 /// GF-1
 #[tokio::test(start_paused = true)]
-async fn a_node_that_finds_only_itself_by_dns_bootstraps_late_or_as_expected() {
-    for (expected, unready, role) in [
-        (None, 30, Role::Leader),
-        (Some(1), 0, Role::Leader),
-        (Some(3), 30, Role::Waiting),
-    ] {
+async fn a_node_that_finds_only_itself_by_dns_bootstraps_only_as_expected() {
+    for (expected, unready, role) in [(Some(1), 0, Role::Leader), (Some(3), 30, Role::Waiting)] {
         let mut cluster = Cluster::stopped_in_memory(1, 1);
         cluster.expected_members = expected;
         cluster.list_at(0, &[0], false);

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use rollcall_consensus::{Readiness, Role};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::net::{Cluster, HELLO, put, read, refusal, request_kind};
 
@@ -228,8 +228,8 @@ async fn all_nodes_may_come_back_with_other_addresses() {
 }
 
 /// Three voters behind a name server, of which the last is dead.
-async fn with_a_dead_voter(seed: u64) -> (Cluster, u64) {
-    let mut cluster = Cluster::stopped_in_memory(3, seed);
+async fn with_a_dead_voter() -> (Cluster, u64) {
+    let mut cluster = Cluster::stopped_in_memory(3, 1);
     (cluster.is_binding, cluster.expected_members) = (false, Some(3));
     for node in 0..3 {
         cluster.run(node).await;
@@ -247,36 +247,38 @@ fn id_of(cluster: &Cluster, node: usize) -> u64 {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_removal_succeeds_whenever_the_leader_checks_the_members() {
-    for seed in 0..5 {
-        let (cluster, dead) = with_a_dead_voter(seed).await;
-        *cluster.net.random.lock() = Some(fastrand::Rng::with_seed(seed));
-        // Each step of the removal then lasts for a good part of the time between two checks.
-        *cluster.net.latency.lock() = Duration::from_millis(100);
-        sleep(Duration::from_millis(seed * 100)).await;
-        cluster.store(0).remove(dead).await.unwrap();
-        cluster.settled(&[0, 1]).await;
-    }
+async fn a_removal_waits_for_the_change_that_is_under_way() {
+    let (mut cluster, dead) = with_a_dead_voter().await;
+    let leader = cluster.leader().unwrap();
+    *cluster.net.latency.lock() = Duration::from_millis(100);
+    cluster.list(&[0, 1, 2, 3]);
+    cluster.run(3).await;
+    cluster.until(|| cluster.status(leader).members.len() == 4).await;
+    cluster.store(leader).remove(dead).await.unwrap();
+    cluster.settled(&[0, 1, 3]).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_removal_that_would_end_the_quorum_is_refused() {
-    let (mut cluster, _) = with_a_dead_voter(1).await;
+    let (mut cluster, _) = with_a_dead_voter().await;
     let leader = cluster.leader().unwrap();
     cluster.list_at(leader, &[leader, 2], false);
-    let refused = cluster.store(leader).remove(id_of(&cluster, 1 - leader)).await;
-    assert!(refused.unwrap_err().to_string().contains("no majority"));
+    let store = cluster.store(leader);
+    let refused = timeout(Duration::from_secs(30), store.remove(id_of(&cluster, 1 - leader))).await;
+    assert!(refused.unwrap().unwrap_err().to_string().contains("no majority"));
     put(&cluster.store(leader), "a", b"1").await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_new_member_votes_beside_a_dead_one_that_stays_listed() {
-    let (mut cluster, _) = with_a_dead_voter(1).await;
+    let (mut cluster, _) = with_a_dead_voter().await;
     cluster.list(&[0, 1, 2, 3]);
     cluster.run(3).await;
     sleep(Duration::from_secs(30)).await;
     assert_eq!(cluster.store(3).readiness(), Readiness::Withheld);
-    cluster.until(|| cluster.store(3).readiness() == Readiness::Granted).await;
+    cluster
+        .until(|| cluster.store(3).readiness() == Readiness::Granted)
+        .await;
     let members = cluster.status(3).members;
     assert_eq!(members.iter().filter(|member| member.votes).count(), 4);
     cluster.list(&[0, 1, 3]);

@@ -197,7 +197,7 @@ async fn open(
     }
 }
 
-/// The member list for the store. Only a file or a setting may remove a member of the store: a name server may forget one
+/// The member list for the store. Only a file or a setting may remove a voter that answers: a name server may forget one
 /// for a while.
 pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> ConfiguredMembers {
     ConfiguredMembers {

@@ -1,5 +1,7 @@
 //! Which step follows from what the leader knows.
 
+use openraft::BasicNode;
+
 use super::*;
 use crate::rules::dropped_voters::Voter;
 
@@ -31,7 +33,10 @@ impl TestGroup {
                 without_self: None,
             },
             lists: VoterLists::default(),
+            expected_members: Some(3),
             here,
+            silence: all.clone().map(|id| (id, Duration::ZERO)).collect(),
+            accepting: all.clone().collect(),
             up_to_date: all.collect(),
         };
         TestGroup { view }
@@ -158,6 +163,72 @@ fn a_member_is_removed_only_by_a_binding_list_of_members_that_are_all_here() {
     assert_eq!(dropped().listed(&["a", "b", "x"]).next(), None);
     let moved = dropped().listed(&["a", "b", "x"]).here("x", 3, true);
     assert_eq!(moved.next(), Some(Step::Move(3, "x".into())));
+}
+
+#[test]
+fn a_dropped_voter_keeps_its_vote_until_its_successor_takes_it() {
+    let edited = || TestGroup::of(&[1, 2, 3], &[4]).listed(&["a", "b", "d"]);
+    assert_eq!(edited().behind(4).next(), None);
+    assert_eq!(edited().behind(4).down("c").next(), None);
+    assert_eq!(edited().next(), Some(Step::Vote(ids(&[1, 2, 4]))));
+}
+
+#[test]
+fn a_name_server_has_only_a_silent_voter_replaced() {
+    let told = || TestGroup::of(&[1, 2, 3], &[4]).told_by_a_name_server();
+    let dropped = || told().listed(&["a", "b", "d"]);
+    assert_eq!(dropped().next(), Some(Step::Vote(ids(&[1, 2, 3, 4]))));
+    assert_eq!(dropped().down("c").next(), Some(Step::Vote(ids(&[1, 2, 4]))));
+    let mut just_stopped = dropped();
+    just_stopped.view.accepting.remove(&3);
+    assert_eq!(just_stopped.next(), Some(Step::Vote(ids(&[1, 2, 4]))));
+    let mut still_listed = told().down("c");
+    assert_eq!(still_listed.next(), None);
+    still_listed.view.silence.insert(3, NAME_SERVER_LAG);
+    assert_eq!(still_listed.next(), Some(Step::Vote(ids(&[1, 2, 3, 4]))));
+}
+
+#[test]
+fn a_name_server_removes_silent_voters_only_down_to_the_expected_number() {
+    let dropped = || {
+        let four = TestGroup::of(&[1, 2, 3, 4], &[]);
+        four.told_by_a_name_server().listed(&["a", "b", "d"])
+    };
+    assert_eq!(dropped().next(), None);
+    assert_eq!(dropped().down("c").next(), Some(Step::Vote(ids(&[1, 2, 4]))));
+    let all = ["a", "b", "c", "d"].map(String::from).into();
+    assert_eq!(dropped().down("c").next_if_others_list(&all), None);
+    for expected in [None, Some(4)] {
+        let mut group = dropped().down("c");
+        group.view.expected_members = expected;
+        assert_eq!(group.next(), None);
+    }
+    let mut three = TestGroup::of(&[1, 2, 3], &[]).told_by_a_name_server();
+    three.view.expected_members = Some(1);
+    assert_eq!(three.down("c").listed(&["a", "b"]).next(), None);
+}
+
+#[test]
+fn a_voter_at_the_address_of_a_silent_one_leaves_the_expected_number() {
+    let moved = || {
+        let mut group = TestGroup::of(&[1, 2, 3], &[]).down("b").here("c", 2, true);
+        let nodes = [(1, "a"), (2, "c"), (3, "c")].map(|(id, address)| (id, BasicNode::new(address)));
+        group.view.membership = Membership::new(vec![ids(&[1, 2, 3])], BTreeMap::from(nodes));
+        group.listed(&["a", "c"])
+    };
+    assert_eq!(moved().told_by_a_name_server().next(), None);
+    assert_eq!(moved().next(), Some(Step::Vote(ids(&[1, 2]))));
+}
+
+#[test]
+fn a_learner_that_has_stopped_and_is_unlisted_is_forgotten() {
+    let told = || TestGroup::of(&[1, 2, 3], &[4]).told_by_a_name_server().behind(4);
+    assert_eq!(told().down("d").next(), None);
+    assert_eq!(told().listed(&["a", "b", "c"]).next(), None);
+    assert_eq!(
+        told().listed(&["a", "b", "c"]).down("d").next(),
+        Some(Step::Forget(4))
+    );
 }
 
 #[test]
