@@ -255,7 +255,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A snapshot of the store may not fit on the disk of {{ $labels.instance }}."
-          action: Free some space, enlarge the volume, or lower `history_size`.
+          action: Enlarge the volume, or free space on it. If most disks are short, writes are refused, and `rollcall status` says what to remove.
 
       - alert: RollcallHistoryFull
         expr: rollcall_history_used_ratio >= 0.8

@@ -11,21 +11,27 @@ use rollcall_os::files::{allocated_size, free_space, private_options};
 
 const RESERVE: &str = "reserve";
 
-/// What decides whether a snapshot fits on the disk, in bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DiskSpace {
-    /// Free space, with that of the snapshots that a new one replaces.
-    pub available: u64,
-    /// Size of the file with all rows but the contents of configurations.
-    pub rows: u64,
+/// The files of the store on its disk, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DiskSpace {
+    /// The free space and all these files. So no write to the store changes it.
+    pub(crate) usable: u64,
+    /// Size of `state.redb`.
+    pub(crate) rows: u64,
+    /// Size of `texts.redb`.
+    pub(crate) texts: u64,
 }
 
 /// `None`: the system does not say.
 pub(crate) fn measure(dir: &Path) -> Option<DiskSpace> {
-    let size = |name: &str| allocated_size(&dir.join(name));
+    let files_in = |dir: &Path| -> u64 {
+        let files = fs::read_dir(dir).into_iter().flatten().flatten();
+        files.map(|file| allocated_size(&file.path())).sum()
+    };
     Some(DiskSpace {
-        available: free_space(dir)? + size("snapshot") + size("snapshot.new") + size("snapshot.received"),
-        rows: size("state.redb"),
+        usable: free_space(dir)? + files_in(dir) + files_in(&dir.join("log")),
+        rows: allocated_size(&dir.join("state.redb")),
+        texts: allocated_size(&dir.join("texts.redb")),
     })
 }
 

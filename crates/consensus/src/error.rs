@@ -28,6 +28,36 @@ pub enum Failure {
     },
 }
 
+/// Most disks lack the room to send a snapshot of further data to a member. All sizes are in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the store refuses {} so that it can still replace a member: most disks lack {} MiB. Enlarge them, or {}",
+    if *.refuses_small { "writes that add data" } else { "uploads and other large writes" },
+    .lacking.div_ceil(1 << 20),
+    advice(*.present, *.history)
+)]
+pub struct DiskShortage {
+    pub(crate) lacking: u64,
+    /// False while the headroom for small writes lasts.
+    pub(crate) refuses_small: bool,
+    /// Size of all configurations, prompts and skills.
+    pub(crate) present: u64,
+    pub(crate) history: u64,
+}
+
+/// Names what frees the most.
+fn advice(present: u64, history: u64) -> String {
+    match (present >> 20, history >> 20) {
+        (0, 0) => "delete other files there".into(),
+        (present, history) if history > present => {
+            format!("lower history_size: the history has {history} MiB")
+        }
+        (present, _) => format!(
+            "remove skills, prompts or configurations: they have {present} MiB. A removed configuration stays within history_size"
+        ),
+    }
+}
+
 /// Reason why a write is not acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
@@ -71,6 +101,9 @@ pub enum StoreError {
         .0.join(" and ")
     )]
     OlderMembers(Vec<String>),
+    /// The command adds data for which the disks have no room. Nothing is written.
+    #[error(transparent)]
+    NoSpace(#[from] DiskShortage),
     /// The command is larger than [`COMMAND_MAX`](crate::COMMAND_MAX).
     #[error("the command has {size} bytes, the limit is {limit}")]
     TooLarge {

@@ -408,6 +408,7 @@ fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
             expects_at: Some("d:1".into()),
             knows_predecessor: true,
             n_lost_to_leader: 2,
+            usable_space: None,
         };
         let hello = Hello {
             level: 6,

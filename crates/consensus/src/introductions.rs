@@ -161,6 +161,7 @@ pub(crate) fn hello(node: &RaftNode, to: Option<(NodeId, &str)>) -> Hello {
                 .any(|(other, member)| *other != id && member.addr == address)
         }),
         n_lost_to_leader: leader.map_or(0, |leader| node.lost_to_leader.count(leader)),
+        usable_space: node.disk.lock().budget.map(|budget| budget.disk.usable),
     };
     Hello {
         id: node.id(),

@@ -25,7 +25,8 @@
 //! | disk | `log`, `frames`, `compaction` | the Raft log, and when a snapshot replaces its old part |
 //! | | `state` | the state machine in redb, its snapshots, and the feed of changes |
 //! | | `directory`, `restart`, `damage` | opens the files, prepares them for openraft, or says why they are unusable |
-//! | | `disk_space`, `lost_directory`, `log_conflict` | measures free space; notices deleted files, and a leader that lacks applied entries |
+//! | | `disk_space`, `disk_budget`, `disk_guard` | measures free space, refuses data that would not fit, and shrinks the files |
+//! | | `lost_directory`, `log_conflict` | notices deleted files, and a leader that lacks applied entries |
 //! | health | `status`, `problem`, `identity_problems`, `local_faults` | what operators see |
 //! | | `monitor`, `progress` | notices members that fall behind |
 //! | | `comparison`, `digests`, `verdicts` | compares the replicas, and reports differences |
@@ -46,6 +47,8 @@ mod configured_members;
 mod damage;
 mod digests;
 mod directory;
+mod disk_budget;
+mod disk_guard;
 mod disk_space;
 mod elections;
 mod error;
@@ -92,8 +95,7 @@ pub use self::any_bytes::read_any_bytes;
 pub use self::changes::Changes;
 pub use self::configured_members::ConfiguredMembers;
 pub use self::damage::OpenError;
-pub use self::disk_space::DiskSpace;
-pub use self::error::{Failure, ReadError, StoreError};
+pub use self::error::{DiskShortage, Failure, ReadError, StoreError};
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};
 pub use self::peers::{AskError, IsSender, SendError, Sending, Transport};

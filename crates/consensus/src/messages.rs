@@ -151,6 +151,9 @@ pub(crate) struct Details {
     pub(crate) knows_predecessor: bool,
     /// Number of the sender's writes and probes in a row that its leader has not answered.
     pub(crate) n_lost_to_leader: u8,
+    /// The bytes that the sender's store can use on its disk. `None` from versions up to 0.8.0, and if its system does not say.
+    #[serde(with = "crate::appendix", skip_serializing_if = "Option::is_none")]
+    pub(crate) usable_space: Option<u64>,
 }
 
 /// Whether a process is the member that its data directory names. The texts are addresses.

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::error::DiskShortage;
 use crate::parts::Part;
 
 /// The line of the log for each problem of the kind [`StoreProblemKind::Diverged`].
@@ -113,6 +114,8 @@ pub enum StoreProblem {
     LogConflict { own: String },
     #[error("{own} has a slow disk: its last fsyncs took 450 ms or more, and elections fail from 500 ms on")]
     SlowDisk { own: String },
+    #[error(transparent)]
+    NoSpace(DiskShortage),
 }
 
 /// What a diagnosis needs to know of a [`StoreProblem`]. Members send each other the names of the variants.
@@ -142,6 +145,7 @@ impl StoreProblem {
             Self::LogConflict { .. } => (Kind::Diverged, None),
             Self::SlowDisk { .. } => (Kind::SlowDisk, None),
             Self::Local(_)
+            | Self::NoSpace(_)
             | Self::Behind
             | Self::Removed
             | Self::NoQuorum

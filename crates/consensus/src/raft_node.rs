@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use crate::command_levels::{self, Levels, SavedLevels};
 use crate::configured_members::ConfiguredMembers;
+use crate::disk_budget::DiskMeasurement;
 use crate::error::StoreError;
 use crate::heartbeat_gaps::HeartbeatGaps;
 use crate::identity::Identity;
@@ -108,6 +109,7 @@ pub(crate) struct RaftNode {
     /// True while committed entries take too long to reach the readers of this node.
     pub(crate) is_behind: watch::Sender<bool>,
     pub(crate) verdicts: Verdicts,
+    pub(crate) disk: Mutex<DiskMeasurement>,
 }
 
 /// The settings of openraft. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
@@ -182,6 +184,7 @@ impl RaftNode {
             n_committed: watch::Sender::new(0),
             is_behind: watch::Sender::new(false),
             verdicts: Verdicts::default(),
+            disk: Mutex::default(),
         }
     }
 

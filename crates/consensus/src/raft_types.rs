@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::parts::Outcome;
 
+/// Largest entry of the log, in bytes. An entry must reach the others within the time of a sign of life.
+pub(crate) const ENTRY_MAX: usize = 256 << 10;
+
 openraft::declare_raft_types!(
     /// The data of our group.
     pub(crate) Types:
@@ -59,7 +62,7 @@ pub(crate) struct Write {
     pub(crate) command: Bytes,
 }
 
-/// What an entry of the log asks for. Never larger than [`ENTRY_MAX`](crate::writes::ENTRY_MAX).
+/// What an entry of the log asks for. Never larger than [`ENTRY_MAX`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Proposal {
     /// Does these writes in order.

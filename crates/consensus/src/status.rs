@@ -11,7 +11,7 @@ use crate::problem::StoreProblem;
 use crate::raft_node::{RaftNode, is_quorum};
 use crate::raft_types::{Membership, NodeId};
 use crate::rules::readiness::Starting;
-use crate::{bootstrap, identity_problems, leader_reach};
+use crate::{bootstrap, disk_guard, identity_problems, leader_reach};
 
 /// The state of the store, as this node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -207,6 +207,7 @@ fn problems_of_replica(node: &RaftNode, membership: &Membership) -> Vec<StorePro
     let mut problems = Vec::from_iter(node.log_conflict());
     problems.extend(node.faults.all().into_iter().map(StoreProblem::Local));
     problems.extend(membership.nodes().filter_map(|(id, _)| node.difference_from(*id)));
+    problems.extend(disk_guard::shortage(node).map(StoreProblem::NoSpace));
     // A single voter needs no vote in time.
     if node.log.is_slow() && membership.voter_ids().count() > 1 {
         problems.push(StoreProblem::SlowDisk {

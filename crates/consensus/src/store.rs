@@ -20,7 +20,7 @@ use tracing::info;
 use crate::catching_up::CatchingUp;
 use crate::configured_members::ConfiguredMembers;
 use crate::damage::OpenError;
-use crate::disk_space::{self, DiskSpace};
+use crate::disk_guard;
 use crate::error::{Failure, ReadError, StoreError};
 use crate::local_faults::LocalFaults;
 use crate::membership::MembershipError;
@@ -378,9 +378,10 @@ impl Store {
         running.is_some_and(|running| running.node.check_level(command.level()).is_ok())
     }
 
-    /// The space on the disk. `None` without open files, or if the system does not say. Blocks.
-    pub fn disk_space(&self) -> Option<DiskSpace> {
-        disk_space::measure(self.running()?.node.state.dir())
+    /// The bytes that the disk of this node lacks for further data and a snapshot of them. 0 if the system does not say.
+    pub fn lacking_disk_bytes(&self) -> u64 {
+        self.running()
+            .map_or(0, |running| disk_guard::own_lacking(&running.node))
     }
 
     /// The state of the store, for operators.

@@ -10,8 +10,8 @@ use crate::catching_up::CatchingUp;
 use crate::raft_node::RaftNode;
 use crate::supervision::{supervise, watch_raft};
 use crate::{
-    bootstrap, compaction, comparison, elections, leader_reach, lost_directory, membership, monitor,
-    snapshot_handover,
+    bootstrap, compaction, comparison, disk_guard, elections, leader_reach, lost_directory, membership,
+    monitor, snapshot_handover,
 };
 
 /// Spawns `writing` and all other tasks on the current runtime. The store fails when one of them ends.
@@ -42,6 +42,8 @@ pub(crate) fn spawn(
         ("its directory", lost_directory::watch(node.clone()).boxed()),
         ("membership", membership::run(node.clone()).boxed()),
         ("compaction", compaction::run(node.clone(), log_growth).boxed()),
+        ("measuring the disk", disk_guard::watch(node.clone()).boxed()),
+        ("shrinking files", disk_guard::reclaim(node.clone()).boxed()),
         ("comparing replicas", comparison::run(node.clone()).boxed()),
         ("digests", node.state.checkpoints().clone().run().boxed()),
         ("its own progress", monitor::watch_self(node.clone()).boxed()),

@@ -37,18 +37,17 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use crate::disk_guard;
 use crate::error::StoreError;
 use crate::messages::{RpcRequest, RpcResponse};
 use crate::parts::{Command, Outcome};
 use crate::peers::AskError;
 use crate::raft_node::{LeaderError, RaftNode};
-use crate::raft_types::{Piece, Proposal, Write, WriteId};
+use crate::raft_types::{ENTRY_MAX, Piece, Proposal, Write, WriteId};
 use crate::status::Figures;
 
 /// Largest encoded command, in bytes.
 pub const COMMAND_MAX: usize = 11 << 20;
-/// Largest entry of the log, in bytes. An entry must reach the others within the time of a sign of life.
-pub(crate) const ENTRY_MAX: usize = 256 << 10;
 /// Room for numbers and lengths in an entry, in bytes.
 const ROOM: usize = 1 << 10;
 /// Longest time for a write. Clients give up after 3 s.
@@ -144,8 +143,12 @@ impl Writes {
         self.0.node.check_level(command.level())?;
         let_caller_cancel().await;
         let mut deadline = Instant::now() + WRITE_TIMEOUT;
+        let adds_data = command.adds_data();
         let command =
             postcard::to_stdvec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
+        if adds_data && command.len() <= COMMAND_MAX {
+            disk_guard::admit(&self.0.node, command.len()).await?;
+        }
         let command = Bytes::from(command);
         let write = Write {
             id: self.new_id(),

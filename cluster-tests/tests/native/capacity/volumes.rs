@@ -6,13 +6,15 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::{Cluster, Node, binary, eventually};
+use cluster_tests::cluster::ClusterBuilder;
+use cluster_tests::{Cluster, Node, binary, eventually, skills};
 
 use super::{make_quiet_changes, publish, shell_at, undo_quiet_changes};
 use crate::cli::shell::PATIENCE;
 
 /// Size of a content. Pages have powers of two, so this one wastes nearly the most.
 const SIZE: usize = 17_000;
+const REFUSAL: &str = "so that it can still replace a member";
 const NOTE: &str = "may not fit on the disk";
 
 /// The file system under the data directory of a node.
@@ -43,6 +45,20 @@ impl Drop for Volume {
     }
 }
 
+/// Starts three nodes, each on a volume of `size` MiB.
+async fn on_volumes(builder: ClusterBuilder, size: u64) -> Result<(Cluster, Vec<Volume>)> {
+    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
+    let volumes = cluster
+        .nodes()
+        .iter()
+        .map(|node| Volume::mount(node, size))
+        .collect::<Result<Vec<_>>>()?;
+    cluster.nodes().iter().for_each(Node::start);
+    cluster.ready().await;
+    cluster.all_vote().await;
+    Ok((cluster, volumes))
+}
+
 /// Waits until a measurement shows a history that is full, and no larger than its budget.
 async fn history_fits(node: &Node) {
     eventually("the history fits", PATIENCE, || async {
@@ -67,15 +83,7 @@ async fn the_history_of_the_chart_fits_also_while_a_member_gets_a_snapshot() -> 
     let size = 204 * 7 / 2 + 2 + 80;
     let builder = Cluster::builder(3).flag("--history-size", "204MiB");
     let builder = builder.flag("--audit-size", "1MiB").flag("--events-size", "1MiB");
-    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
-    let volumes = cluster
-        .nodes()
-        .iter()
-        .map(|node| Volume::mount(node, size))
-        .collect::<Result<Vec<_>>>()?;
-    cluster.nodes().iter().for_each(Node::start);
-    cluster.ready().await;
-    cluster.all_vote().await;
+    let (cluster, volumes) = on_volumes(builder, size).await?;
     let (node, behind, peak) = (cluster.node(0), cluster.node(2), Cell::new(0));
     let working = async {
         make_quiet_changes(node).await?;
@@ -128,23 +136,150 @@ async fn a_lower_history_size_is_a_way_out_of_a_full_volume() -> Result<()> {
     node.start();
     node.ready().await;
     make_quiet_changes(node).await?;
-    publish(node, 0..5_000, SIZE).await?;
-    shell_at(node)?.shows("rollcall status", &[NOTE]).await?;
     let refusal = publish(node, 0..20_000, SIZE)
         .await
         .err()
         .context("the volume takes all")?;
-    ensure!(node.log().contains("No space left"), "{refusal}");
+    ensure!(refusal.to_string().contains(REFUSAL), "{refusal}");
+    ensure!(!node.log().contains("No space left"));
+    shell_at(node)?
+        .shows("rollcall status", &[NOTE, REFUSAL, "lower history_size"])
+        .await?;
 
     std::fs::write(&settings, "history_size = \"20MiB\"")?;
     node.replace_program(binary::rollcall(), PATIENCE).await;
     node.ready().await;
     node.http().eventually_publish("G", "any", "change").await;
     history_fits(node).await;
-    node.replace_program(binary::rollcall(), PATIENCE).await;
-    node.ready().await;
+    shell_at(node)?.shows("rollcall store", &["all is well"]).await?;
     undo_quiet_changes(node).await?;
     println!("after the way out: {} MiB", volume.used_mebibytes()?);
     publish(node, 0..5_000, SIZE).await?;
     has_no_warning(node).await
+}
+
+/// Three nodes on volumes of 512 MiB, with as many skills of 4.1 MB as they take.
+async fn full_of_skills() -> Result<(Cluster, Vec<Volume>)> {
+    let (cluster, volumes) = on_volumes(Cluster::builder(3), 512).await?;
+    let (http, n_skills) = (cluster.node(0).http(), Cell::new(0));
+    let shell = shell_at(cluster.node(0))?;
+    // The first refusal may come before the files have shrunk.
+    eventually("uploads are refused for good", 5 * PATIENCE, || async {
+        let refusal = loop {
+            let number = n_skills.get();
+            match skills::release(&http, &format!("s{number}"), &skills::noise(number, 4_100_000)).await {
+                Ok(()) => n_skills.set(number + 1),
+                Err(refusal) => break refusal.to_string(),
+            }
+            // 25 of them and their snapshot would still fit at the leader, but not at a member that has fallen behind.
+            assert!(number < 25, "the volumes take too many skills");
+        };
+        ensure!(
+            refusal.contains(REFUSAL) && n_skills.get() >= 17,
+            "after {}: {refusal}",
+            n_skills.get()
+        );
+        let status = shell.ok("rollcall status").await?;
+        ensure!(
+            status.contains(REFUSAL) && status.contains("remove skills"),
+            "{status}"
+        );
+        ensure!(
+            !status.contains("no problems") && !status.contains("lower history_size"),
+            "{status}"
+        );
+        Ok(())
+    })
+    .await;
+    Ok((cluster, volumes))
+}
+
+fn replace_disk(node: &Node, volume: &Volume) -> Result<()> {
+    node.kill();
+    ensure!(
+        Command::new("find")
+            .arg(&volume.0)
+            .args(["-mindepth", "1", "-delete"])
+            .status()?
+            .success()
+    );
+    node.start();
+    Ok(())
+}
+
+/// Waits until a node has installed a snapshot, and is ready.
+async fn returns(node: &Node) {
+    eventually("the snapshot is installed", 4 * PATIENCE, || async {
+        ensure!(node.log().contains("have come from another member"));
+        Ok(())
+    })
+    .await;
+    node.ready().await;
+}
+
+/// SF-3
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn uploads_are_refused_while_a_member_can_still_be_replaced() -> Result<()> {
+    let (cluster, volumes) = full_of_skills().await?;
+    let http = cluster.node(1).http();
+    http.eventually_publish("G", "urgent", "small writes go on").await;
+    replace_disk(cluster.node(2), &volumes[2])?;
+    returns(cluster.node(2)).await;
+    cluster.all_vote().await;
+    ensure!(
+        cluster
+            .nodes()
+            .iter()
+            .all(|node| !node.log().contains("No space left"))
+    );
+    Ok(())
+}
+
+/// SF-4. Other files stand in for the skills that a release without the refusal has taken.
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn a_removal_makes_room_for_a_snapshot_without_a_restart() -> Result<()> {
+    const N_SKILLS: u64 = 16;
+    let (cluster, volumes) = on_volumes(Cluster::builder(3), 600).await?;
+    let (http, shell) = (cluster.node(0).http(), shell_at(cluster.node(0))?);
+    let upload = async |number: u64| {
+        let (name, data) = (format!("s{number}"), skills::noise(number, 4_100_000));
+        eventually("the skill is taken", PATIENCE, || {
+            skills::release(&http, &name, &data)
+        })
+        .await;
+    };
+    for number in 0..N_SKILLS {
+        upload(number).await;
+    }
+    // In two steps, because the last texts may still move to their file during the first.
+    for left in [64, 12] {
+        for volume in &volumes[..2] {
+            let size = usize::try_from((600 - volume.used_mebibytes()?).saturating_sub(left))? << 20;
+            std::fs::write(volume.0.join(format!("other-{left}")), vec![1; size])?;
+        }
+    }
+    replace_disk(cluster.node(2), &volumes[2])?;
+    eventually("the snapshot does not fit", 2 * PATIENCE, || async {
+        ensure!(
+            cluster
+                .nodes()
+                .iter()
+                .any(|node| node.log().contains("cannot write a snapshot"))
+        );
+        Ok(())
+    })
+    .await;
+    for number in 4..N_SKILLS {
+        let removal = format!("DELETE /nacos/v3/admin/ai/skills?skillName=s{number}");
+        eventually("the skill is removed", PATIENCE, || async {
+            http.call(&removal).await?.json()
+        })
+        .await;
+    }
+    returns(cluster.node(2)).await;
+    cluster.all_vote().await;
+    upload(N_SKILLS).await;
+    shell.shows("rollcall store", &["all is well"]).await
 }

@@ -20,8 +20,6 @@ use crate::secrets::administration::used_and_allowed_bytes;
 
 /// Time between two measurements. A scrape must not wait for the disk.
 const PERIOD: Duration = Duration::from_secs(5);
-/// Space that the log needs while a snapshot is written, in bytes.
-const LOG_ROOM: u64 = 32 << 20;
 
 /// The name of a limit, what counts towards it, and its value.
 type Usage = (&'static str, usize, usize);
@@ -65,12 +63,10 @@ pub fn measure_capacity(app: Application) -> BoxFuture<'static, ()> {
 impl Capacity {
     fn measure(app: &Application, history_bytes: u64, n_webhooks: usize) -> Self {
         let configurations = app.configurations();
-        let needed = history_bytes + configurations.table().n_bytes() + LOG_ROOM;
-        let space = app.store().disk_space();
         Capacity {
             limits: limits(app, n_webhooks),
             history_used: history_bytes as f64 / configurations.history_budget.bytes.max(1) as f64,
-            lacking_bytes: space.map_or(0, |space| (needed + space.rows).saturating_sub(space.available)),
+            lacking_bytes: app.store().lacking_disk_bytes(),
         }
     }
 

@@ -236,7 +236,7 @@ fn advice(problem: &Problem) -> String {
         Kind::LimitNear => "Remove what is unused, or raise the limit".into(),
         Kind::HistoryFull => "Beyond it, busy configurations lose entries before history_life ends. Raise it if the disk has room".into(),
         Kind::DiskSpaceLow => {
-            "A member that falls behind needs one. Free some space, or lower history_size".into()
+            "A member that falls behind needs one. Enlarge that disk, or free space on it".into()
         }
         Kind::EventsLost => "Its timeline gets gaps. Check its disk, and see `rollcall events`".into(),
         Kind::AuditLogFailing => "Check the disk, and keep that log".into(),

@@ -9,6 +9,7 @@ pub mod bridge;
 pub mod bridge_marks;
 pub mod configurations;
 pub mod fallbacks;
+mod growth;
 pub mod instances;
 pub mod mirrored_instances;
 pub mod notices;

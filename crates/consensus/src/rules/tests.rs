@@ -37,6 +37,7 @@ fn hello(id: NodeId, address: &str, change: impl FnOnce(&mut Details)) -> Hello 
         expects_at: None,
         knows_predecessor: false,
         n_lost_to_leader: 0,
+        usable_space: None,
     };
     change(&mut details);
     Hello {

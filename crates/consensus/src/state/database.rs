@@ -3,6 +3,8 @@
 //! Most changes stay in a buffer at first, because the log has them: the file is written and synced after a second or
 //! some megabytes, before a snapshot, and at the end. After a crash, openraft applies the rest of the log again.
 
+mod shrinking;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -412,17 +414,6 @@ impl Database {
             match batch.is_empty() {
                 true => self.texts.is_incomplete.store(false, Ordering::SeqCst),
                 false => self.texts.write(&[], &batch).map_err(classify)?,
-            }
-        }
-        Ok(())
-    }
-
-    /// Gives the space of removed rows back if the disk is short of it. Call this before anybody reads.
-    pub(super) fn shrink(&self) -> Result<(), RowsError> {
-        for file in self.texts.file().into_iter().chain([&self.file]) {
-            if file.crowds_the_disk(self.batch / 8) {
-                while self.move_texts()? {}
-                file.shrink()?;
             }
         }
         Ok(())

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `machine.rs` | what an entry changes. Pure |
 //! | `once.rs`, `parcels.rs` | writes that come twice, and writes that come in pieces. Pure |
-//! | `database.rs` | the file with the rows |
+//! | `database.rs` | the file with the rows, and how it shrinks |
 //! | `disk_rows.rs` | the rows in this file |
 //! | `write_buffer.rs` | the changes that this file does not have yet. Pure |
 //! | `sorted_runs.rs` | how many changes go to a file together |

@@ -190,6 +190,14 @@ impl RaftState {
         }
     }
 
+    /// Gives the space of removed rows back. False when that must be tried again later.
+    pub(crate) async fn reclaim(&self) -> bool {
+        let done = self.blocking(|shared| shared.database.reclaim()).await;
+        let done = done.unwrap_or_else(|panic| Err(panic.into()));
+        done.inspect_err(|error| warn!(%error, "cannot shrink the files of the store"))
+            .unwrap_or(false)
+    }
+
     /// Reads each text in that file once, so that operators hear of damage before a client needs the text.
     pub(crate) async fn check_texts(self) {
         let mut next = Some(Vec::new());

@@ -9,16 +9,23 @@ use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
-use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
+use redb::{
+    CommitError, CompactionError, Durability, StorageError, TableError, TransactionError, WriteTransaction,
+};
 use rollcall_os::files::{FileId, PositionalIo, allocated_size, free_space, sync_directory_of};
 
 use super::overlay::Overlay;
 use crate::damage::OpenError;
 use crate::supervision::panic_text;
 use crate::tables::RowsError;
+
+/// A file that is to shrink waits for the end of its views so many times, for so long each. A backup keeps one for longer.
+const N_VIEW_CHECKS: u32 = 10;
+const VIEW_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Reason why a change is not on disk.
 #[derive(Debug, thiserror::Error)]
@@ -72,6 +79,17 @@ pub(super) fn classify(error: RowsError) -> WriteError {
 #[error("{0}")]
 pub(super) struct Reopened(pub(super) String);
 
+/// What a file consists of, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Pages {
+    pub(super) length: u64,
+    /// Never written, so they take no space on the disk.
+    pub(super) holes: u64,
+    pub(super) used: u64,
+    /// What [`RedbFile::shrink`] may give back.
+    pub(super) reclaimable: u64,
+}
+
 /// The open file.
 #[derive(Debug)]
 pub(super) struct RedbFile {
@@ -86,6 +104,8 @@ pub(super) struct RedbFile {
     /// True when the disk may lack data that were written before an error.
     is_doubtful: AtomicBool,
     is_closed: AtomicBool,
+    /// See [`RedbFile::note_unshrinkable`].
+    unshrinkable: AtomicU64,
 }
 
 impl RedbFile {
@@ -102,7 +122,12 @@ impl RedbFile {
             overlay: Mutex::default(),
             is_doubtful: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
+            unshrinkable: AtomicU64::new(0),
         })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
     }
 
     /// The path, if it no longer leads to this file.
@@ -203,13 +228,45 @@ impl RedbFile {
         free_space(&self.path).is_some_and(|free| (needed..allocated_size(&self.path)).contains(&free))
     }
 
-    /// Gives unused pages back to the file system. Fails while a view is open.
-    pub(super) fn shrink(&self) -> Result<(), RowsError> {
-        let compact = || -> Result<(), RowsError> {
-            if let Some(open) = self.open.write().as_mut() {
-                open.compact()?;
+    /// Counts the pages. Reads the whole file, while its writers wait.
+    pub(super) fn pages(
+        &self,
+        restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
+    ) -> Result<Pages, WriteError> {
+        self.work(restore, |open| {
+            // Pages count as used until a later commit.
+            begin(open, true)?.commit()?;
+            let stats = open.begin_write()?.stats()?;
+            let used = stats.allocated_pages() * stats.page_size() as u64;
+            let (length, allocated) = (self.path.metadata()?.len(), allocated_size(&self.path));
+            let unused = allocated.saturating_sub(used);
+            Ok(Pages {
+                length,
+                holes: length.saturating_sub(allocated),
+                used,
+                reclaimable: unused.saturating_sub(self.unshrinkable.fetch_min(unused, Ordering::Relaxed)),
+            })
+        })
+    }
+
+    /// Notes that so many unused bytes have stayed after [`RedbFile::shrink`], between pages of different sizes.
+    pub(super) fn note_unshrinkable(&self, n_bytes: u64) {
+        self.unshrinkable.fetch_add(n_bytes, Ordering::Relaxed);
+    }
+
+    /// Gives unused pages back to the file system, while all other calls wait. False when a view has stayed open.
+    pub(super) fn shrink(&self) -> Result<bool, RowsError> {
+        let compact = || -> Result<bool, RowsError> {
+            let mut open = self.open.write();
+            for _ in 0..N_VIEW_CHECKS {
+                match open.as_mut().map(redb::Database::compact) {
+                    Some(Err(CompactionError::TransactionInProgress)) => {
+                        std::thread::sleep(VIEW_CHECK_INTERVAL)
+                    }
+                    done => return Ok(done.transpose()?.is_some()),
+                }
             }
-            Ok(())
+            Ok(false)
         };
         let done = without_panic(compact).unwrap_or_else(|panic| Err(panic.into()));
         done.inspect_err(|_| {

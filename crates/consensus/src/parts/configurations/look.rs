@@ -21,6 +21,14 @@ pub fn text(rows: &dyn ReadRows, version: u64) -> Result<Option<Text>, RowsError
     rows.get(&full_key(CONFIGURATION_TEXTS, &text_key(version)))
 }
 
+/// Calls `visit` with the size of the text of each release, in bytes.
+pub(crate) fn visit_sizes(rows: &dyn ReadRows, visit: &mut dyn FnMut(u64)) -> Result<(), RowsError> {
+    rows.scan(&[CONFIGURATIONS.0], &mut |_, row| {
+        visit(postcard::from_bytes::<Release>(row).map_or(0, |release| release.size));
+        ControlFlow::Continue(())
+    })
+}
+
 /// True once a configuration has been published, also if it is gone and the history has dropped it.
 ///
 /// # Errors

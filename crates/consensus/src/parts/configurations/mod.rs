@@ -31,6 +31,7 @@ use smol_str::SmolStr;
 pub use self::author_name::AuthorName;
 pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number, version_of};
+pub(crate) use self::look::visit_sizes;
 pub use self::look::{
     Text, entries, entry, has_had_any, md5_after, recorded, recorded_before, recorded_in, text,
 };

@@ -1,0 +1,122 @@
+//! Says whether the data still fit on a disk, with all that it takes to send them to another member. Pure.
+//!
+//! The peak comes at a member that receives a snapshot. Its disk then has its own files, the snapshot, and a second copy of the
+//! present contents, because these replace the old ones in one transaction. The leader needs the first two.
+
+use crate::disk_space::DiskSpace;
+
+/// Space for the log, in bytes. On a small disk it is compacted sooner, and gets a quarter.
+const LOG_ROOM: u64 = 80 << 20;
+/// Space that only small writes may use, so that uploads do not block a change of a configuration. At most an eighth of the disk.
+const HEADROOM: u64 = 32 << 20;
+/// Largest write that may use it, in bytes.
+pub(crate) const SMALL_WRITE: usize = 64 << 10;
+
+/// The sizes of the contents of configurations, prompts and skills, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ContentSizes {
+    pub(crate) history: u64,
+    pub(crate) present: u64,
+    /// What the present ones take in a file of redb, whose pages have powers of two.
+    pub(crate) present_pages: u64,
+}
+
+impl ContentSizes {
+    pub(crate) fn add_present(&mut self, size: u64) {
+        const KEY_AND_HEADER: u64 = 32;
+        self.present += size;
+        self.present_pages += (size + KEY_AND_HEADER).next_power_of_two();
+    }
+
+    /// The most that files of this size can hold, whose contents then need not be counted.
+    pub(crate) fn at_most(disk: DiskSpace) -> ContentSizes {
+        let files = disk.rows + disk.texts;
+        ContentSizes {
+            history: 0,
+            present: files,
+            present_pages: files * 2,
+        }
+    }
+}
+
+/// The data of this node, and its disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DiskBudget {
+    pub(crate) disk: DiskSpace,
+    pub(crate) contents: ContentSizes,
+}
+
+impl DiskBudget {
+    /// The bytes that a disk with `usable` bytes lacks for a further small write.
+    pub(crate) fn lacking_for_small(&self, usable: u64) -> u64 {
+        self.peak(usable).saturating_sub(usable)
+    }
+
+    /// The same for any write.
+    pub(crate) fn lacking(&self, usable: u64) -> u64 {
+        (self.peak(usable) + HEADROOM.min(usable / 8)).saturating_sub(usable)
+    }
+
+    fn peak(&self, usable: u64) -> u64 {
+        let DiskBudget { disk, contents } = self;
+        let snapshot = disk.rows + contents.history + contents.present;
+        disk.rows + disk.texts + snapshot + contents.present_pages + LOG_ROOM.min(usable / 4)
+    }
+}
+
+/// What a node has last found out about the disks.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DiskMeasurement {
+    /// `None` before the first measurement, and if the system does not tell the free space.
+    pub(crate) budget: Option<DiskBudget>,
+    /// [`of_majority`] for this node and the voters that answer.
+    pub(crate) usable_at_majority: u64,
+    /// The last count of the contents, after the number of entries that were applied then.
+    pub(crate) counted: Option<(u64, ContentSizes)>,
+}
+
+/// The space that most of these disks have. So one full disk of three stops no write.
+pub(crate) fn of_majority(mut usable: Vec<u64>) -> Option<u64> {
+    usable.sort_unstable();
+    usable.get(usable.len().checked_sub(1)? / 2).copied()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    fn with_skills(n_skills: u64) -> DiskBudget {
+        let mut contents = ContentSizes::default();
+        (0..n_skills).for_each(|_| contents.add_present(5_500_000));
+        let disk = DiskSpace {
+            usable: 0,
+            rows: MIB,
+            texts: n_skills * 8 * MIB,
+        };
+        DiskBudget { disk, contents }
+    }
+
+    #[test]
+    fn uploads_end_before_a_snapshot_would_not_fit_and_small_writes_later() {
+        let usable = 900 * MIB;
+        assert_eq!(with_skills(25).lacking(usable), 0);
+        let first_refused = (0..).map(with_skills).find(|it| it.lacking(usable) > 0).unwrap();
+        assert_eq!(first_refused.lacking_for_small(usable), 0);
+        assert!(with_skills(60).lacking_for_small(usable) > 0);
+    }
+
+    #[test]
+    fn an_empty_store_fits_on_a_tiny_disk() {
+        assert_eq!(with_skills(0).lacking(8 * MIB), 0);
+    }
+
+    #[test]
+    fn a_minority_of_the_disks_decides_nothing() {
+        assert_eq!(of_majority(vec![9, 1, 8]), Some(8));
+        assert_eq!(of_majority(vec![1, 9, 2]), Some(2));
+        assert_eq!(of_majority(vec![9, 1]), Some(1));
+        assert_eq!(of_majority(Vec::new()), None);
+    }
+}
