@@ -25,6 +25,7 @@ pub(crate) struct Site {
     class_path: String,
     servers: String,
     credentials: Vec<String>,
+    options: Vec<String>,
     network: Ipv4Addr,
     scratch: tempfile::TempDir,
 }
@@ -44,6 +45,7 @@ impl Site {
             class_path,
             servers: servers.join(","),
             credentials: Vec::new(),
+            options: Vec::new(),
             network,
             scratch,
         })
@@ -55,6 +57,16 @@ impl Site {
             format!("-D{prefix}.username={user}"),
             format!("-D{prefix}.password={password}"),
         ];
+    }
+
+    /// Gives the Java processes that start from now on a further option.
+    pub(crate) fn add_option(&mut self, option: String) {
+        self.options.push(option);
+    }
+
+    /// The folder of the JDK.
+    pub(crate) fn java_home(&self) -> Result<&Path> {
+        Path::new(&self.java).ancestors().nth(2).context("no JDK")
     }
 
     /// Sends the applications that start from now on to another registry.
@@ -88,6 +100,7 @@ impl Site {
             .args([HEAP, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"])
             .arg(format!("-Duser.home={}", home.display()))
             .args(&self.credentials)
+            .args(&self.options)
             .args(options)
             .args(["-cp", &self.class_path, class])
             .args(args)

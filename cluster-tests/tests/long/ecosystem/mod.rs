@@ -17,6 +17,7 @@
 //! | [`secrets_manual`] | the examples of the page on secrets, also beside a node without the key |
 //! | [`sites`] | applications and SDKs in one of two data centres |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
+//! | [`tls`] | the manual's settings for TLS, while one node after the other is lost |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
 //! if they are missing. If anything cannot be installed, the test fails.
@@ -36,6 +37,7 @@ mod secrets;
 mod secrets_manual;
 mod sites;
 mod steps;
+mod tls;
 
 use std::time::{Duration, Instant};
 

@@ -35,6 +35,7 @@ public final class Tls {
         System.setProperty("tls.client.authServer", "true");
         System.setProperty("tls.client.trustCertPath", System.getenv("TLS_AUTHORITY"));
         System.setProperty(GRPC + "enable", "true");
+        System.setProperty(GRPC + "trustAll", "false");
         System.setProperty(GRPC + "mutualAuth", "true");
         System.setProperty(GRPC + "trustCollectionChainPath", "file:" + System.getenv("TLS_AUTHORITY"));
         System.setProperty(GRPC + "certChainFile", "file:" + System.getenv("TLS_CERTIFICATE"));
