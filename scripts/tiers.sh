@@ -168,24 +168,13 @@ tier_ecosystem() {
   step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
 }
 
-# 9fd9bf0 is the oldest release whose members work beside today's.
+# Upgrades roll from the previous release only. Recordings test what older ones have stored, in the tier `extended`.
 tier_upgrade() {
   step scripts/semver.sh
-  CLUSTER_TESTS_FORMER_PROGRAM=${CLUSTER_TESTS_FORMER_PROGRAM:-$(release_program 9fd9bf0)}
-  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 9b1b697)}
-  CLUSTER_TESTS_LAST_PROGRAM=${CLUSTER_TESTS_LAST_PROGRAM:-$(release_program e44712bc)}
-  CLUSTER_TESTS_0_3_PROGRAM=${CLUSTER_TESTS_0_3_PROGRAM:-$(release_program 7d551c8f)}
-  CLUSTER_TESTS_0_4_PROGRAM=${CLUSTER_TESTS_0_4_PROGRAM:-$(release_program 4f144aa3)}
-  CLUSTER_TESTS_0_5_PROGRAM=${CLUSTER_TESTS_0_5_PROGRAM:-$(release_program 9cdebdbd)}
-  CLUSTER_TESTS_0_6_PROGRAM=${CLUSTER_TESTS_0_6_PROGRAM:-$(release_program 05d504fe)}
-  CLUSTER_TESTS_0_7_PROGRAM=${CLUSTER_TESTS_0_7_PROGRAM:-$(release_program c73b2d33)}
-  export CLUSTER_TESTS_{FORMER,PREVIOUS,LAST,0_3,0_4,0_5,0_6,0_7}_PROGRAM
+  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 266a2817)}
+  export CLUSTER_TESTS_PREVIOUS_PROGRAM
   with_program
-  RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- \
-    rolling_upgrade:: naming::members:: naming::entries:: previous_release:: bridge::preflight:: store_accidents::
-  # An unoptimised release needs too long to write the full number.
-  export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
-  ignored_tests --test native -- ageing::old_tombstones
+  RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- rolling_upgrade:: previous_release::
   # Members of this version and of a test-only next one replace each other, forwards and back.
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-60} step cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }

@@ -1,7 +1,7 @@
 //! A set of nodes that form a cluster.
 
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,6 +28,8 @@ pub const MORE_FLAGS: &str = "CLUSTER_TESTS_FLAGS";
 pub struct ClusterBuilder {
     n_nodes: usize,
     host: Option<String>,
+    ips: Vec<IpAddr>,
+    program: Option<PathBuf>,
     bind: Option<String>,
     namespaces: Vec<(String, IpAddr)>,
     host_names: Vec<String>,
@@ -61,6 +63,18 @@ impl ClusterBuilder {
     /// list names the nodes by this host.
     pub fn on_host(mut self, host: &str) -> Self {
         self.host = Some(host.to_owned());
+        self
+    }
+
+    /// Puts the nodes at these loopback addresses. The launch waits while another cluster has them.
+    pub fn at(mut self, ips: &[IpAddr]) -> Self {
+        self.ips = ips.to_vec();
+        self
+    }
+
+    /// Lets all nodes begin with this program instead of the one under test.
+    pub fn program(mut self, program: &Path) -> Self {
+        self.program = Some(program.to_owned());
         self
     }
 
@@ -141,6 +155,7 @@ impl ClusterBuilder {
         let block = match &self.host {
             Some(host) => Block::claim_on(host, self.n_nodes),
             None if !self.namespaces.is_empty() => Block::claim_in(&self.namespaces),
+            None if !self.ips.is_empty() => Block::claim_at(&self.ips),
             None => Block::claim(self.n_nodes),
         };
         let dir = std::env::temp_dir().join(unique(&format!("rollcall-tests-{}", std::process::id())));
@@ -180,6 +195,9 @@ impl ClusterBuilder {
             _block: block,
         };
         for (i, node) in cluster.nodes.iter().enumerate() {
+            if let Some(program) = &self.program {
+                node.use_program(program);
+            }
             if !self.held_back.contains(&i) {
                 node.start();
             }
@@ -283,6 +301,8 @@ impl Cluster {
             n_nodes,
             // Only Linux has all of 127.0.0.0/8 on loopback.
             host: (!cfg!(target_os = "linux")).then(|| "127.0.0.1".to_owned()),
+            ips: Vec::new(),
+            program: None,
             bind: None,
             namespaces: Vec::new(),
             host_names: Vec::new(),

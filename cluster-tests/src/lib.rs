@@ -21,7 +21,7 @@
 //! |---|---|
 //! | [`cluster`], [`shared_cluster`] | a set of nodes; a cluster that several tests share |
 //! | [`node`], [`binary`] | one node as a child process; the path of its program |
-//! | [`earlier_release`] | the programs of earlier releases |
+//! | [`earlier_release`], [`recording`] | the program of the previous release; what each release has stored |
 //! | [`java_applications`] | the class paths of the applications in `ecosystem/` |
 //! | [`ports`], [`reaper`] | addresses of a cluster; clean-up after a test process has ended |
 //! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
@@ -81,6 +81,7 @@ pub mod node;
 pub mod ports;
 mod preload;
 pub mod reaper;
+pub mod recording;
 pub mod replicas;
 pub mod sdk;
 pub mod shared_cluster;

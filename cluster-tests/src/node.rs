@@ -194,17 +194,8 @@ impl Node {
         command.args(&self.args).current_dir(&self.dir);
         // Tests invent the addresses of instances. Health checks must not reach the machines that really have them.
         command.env("ROLLCALL_HEALTH_CHECK_NETWORKS", "127.0.0.0/8,::1/128");
-        // The same for webhooks. Earlier releases refuse a variable that they do not know.
-        if self
-            .program
-            .lock()
-            .as_deref()
-            .is_none_or(|program| program == binary::rollcall())
-        {
-            command.env("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.0/8,::1/128");
-        } else {
-            command.env("ROLLCALL_BUSY_AFTER", "2s"); // Up to 0.5.0, the default is too low for a busy machine.
-        }
+        // The same for webhooks.
+        command.env("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.0/8,::1/128");
         if let Some(disk) = &self.disk {
             disk.put_under(&mut command);
         }

@@ -3,6 +3,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use crate::binary;
 
@@ -26,6 +27,10 @@ const RANGES: u32 = 30;
 const FIRST_RANGE: u32 = 10_000;
 /// Difference between the main ports of two nodes on one host.
 const NEXT_NODE: u16 = 10;
+
+/// A cluster waits ten minutes for addresses that another one has.
+const TURN_ATTEMPTS: u32 = 6_000;
+const TURN_PAUSE: Duration = Duration::from_millis(100);
 
 /// The host, address and ports of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -123,6 +128,27 @@ impl Block {
         })
     }
 
+    /// Takes exactly these loopback addresses, and waits while another cluster has them.
+    ///
+    /// # Panics
+    /// There is no address, or they do not become free.
+    pub fn claim_at(ips: &[IpAddr]) -> Self {
+        let place = |ip: &IpAddr| Place {
+            host: ip.to_string(),
+            ip: *ip,
+            port: HTTP,
+            namespace: None,
+        };
+        let free = (0..TURN_ATTEMPTS).find_map(|_| {
+            let block = Self::if_free(ips.iter().map(place).collect(), ips[0], (ips[0], HTTP - 1).into());
+            if block.is_none() {
+                std::thread::sleep(TURN_PAUSE);
+            }
+            block
+        });
+        free.unwrap_or_else(|| panic!("{ips:?} stay in use"))
+    }
+
     /// Takes one address in each of these network namespaces. Nothing else may use the namespaces.
     ///
     /// # Panics
@@ -152,18 +178,20 @@ impl Block {
         for _ in 0..n_choices {
             let number = start.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed)) % n_choices;
             let (places, proxy_ip, claimed) = choice(number);
-            let Ok(claim) = TcpListener::bind(claimed) else {
-                continue;
-            };
-            if binary::while_nothing_starts(|| places.iter().all(Place::is_free)) {
-                return Block {
-                    places,
-                    proxy_ip,
-                    _claim: claim,
-                };
+            if let Some(block) = Self::if_free(places, proxy_ip, claimed) {
+                return block;
             }
         }
         panic!("none of {n_choices} places of a cluster has its ports free");
+    }
+
+    fn if_free(places: Vec<Place>, proxy_ip: IpAddr, claimed: SocketAddr) -> Option<Self> {
+        let claim = TcpListener::bind(claimed).ok()?;
+        binary::while_nothing_starts(|| places.iter().all(Place::is_free)).then_some(Block {
+            places,
+            proxy_ip,
+            _claim: claim,
+        })
     }
 
     /// The place of a node, counted from 0.

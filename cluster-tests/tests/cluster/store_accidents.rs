@@ -6,7 +6,6 @@ use std::fs;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::ClusterBuilder;
 use cluster_tests::command_line::rollcall;
-use cluster_tests::earlier_release::EarlierRelease;
 use cluster_tests::{AddressServer, Cluster, Node, eventually};
 
 use crate::readiness::says_why;
@@ -145,37 +144,6 @@ async fn copies_with_a_list_of_their_own_do_not_reach_production() -> Result<()>
         prints(cluster.node(0), "store", &["all is well"]).await;
     }
     Ok(())
-}
-
-/// A clone on which an upgrade is rehearsed, and one of a machine from before the upgrade.
-#[cfg(feature = "all")]
-mod previous_release {
-    use super::*;
-
-    #[tokio::test]
-    #[ignore = "run by scripts/test.sh upgrade"]
-    async fn a_copy_does_not_reach_production_if_only_one_of_them_runs_0_3_0() -> Result<()> {
-        let program = EarlierRelease::V0_3.program()?;
-        for old in [0..3, 3..4] {
-            let cluster = (0..3)
-                .fold(with_spare_nodes(1), ClusterBuilder::hold_back)
-                .launch();
-            cluster.nodes()[old]
-                .iter()
-                .for_each(|node| node.use_program(&program));
-            cluster.nodes()[..3].iter().for_each(Node::start);
-            let leader = settled(&cluster, &PRODUCTION).await;
-            cluster.node(0).http().eventually_publish("g", "a", "prod").await;
-            let copy = cluster.node(3);
-            clone_machine(cluster.node(leader), copy)?;
-            copy.start();
-            prints(copy, "store", &["hears no leader"]).await;
-            copy.http().call(WRITE).await?.with_status(503)?;
-            settled(&cluster, &PRODUCTION).await;
-            are_unharmed(&cluster, &PRODUCTION).await?;
-        }
-        Ok(())
-    }
 }
 
 /// GF-8, and the clone as a fourth node of UR-51.

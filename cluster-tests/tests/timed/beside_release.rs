@@ -1,11 +1,10 @@
-//! A cluster of this program, and with `CLUSTER_TESTS_0_4_PROGRAM` one of that release, which do the same work in turns.
-//! Build both programs alike.
+//! A cluster of this program, and with `CLUSTER_TESTS_PREVIOUS_PROGRAM` one of the previous release, which do the same work in
+//! turns. Build both programs alike.
 
 use std::time::Duration;
 
 use anyhow::Result;
-use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, ClusterBuilder, Node, binary};
+use cluster_tests::{Cluster, ClusterBuilder, Node, binary, earlier_release};
 
 use crate::configuration_load::publish_many;
 
@@ -16,17 +15,9 @@ pub(crate) async fn start(configure: fn(ClusterBuilder) -> ClusterBuilder) -> Ve
     let mut clusters = Vec::new();
     for program in [binary::rollcall().to_owned()]
         .into_iter()
-        .chain(EarlierRelease::V0_4.program())
+        .chain(earlier_release::program())
     {
-        let cluster = (0..3)
-            .fold(configure(Cluster::builder(3)), ClusterBuilder::hold_back)
-            .launch();
-        for node in cluster.nodes() {
-            node.use_program(&program);
-            node.start();
-        }
-        cluster.ready().await;
-        clusters.push(cluster);
+        clusters.push(configure(Cluster::builder(3)).program(&program).start().await);
     }
     clusters
 }

@@ -58,7 +58,7 @@ async fn comparing_replicas_costs_little() -> Result<()> {
     .await?;
     found_equal(&clusters[0]).await;
 
-    println!("CPU time of a node with {n} configurations, [this program, 0.4.0]:");
+    println!("CPU time of a node with {n} configurations, [this program, the previous release]:");
     println!(
         "{} publications {publishing:?}; a peer's restart with one checkpoint {restarting:?}; idle for {IDLE:?} {idle:?}",
         n / 20
@@ -68,7 +68,10 @@ async fn comparing_replicas_costs_little() -> Result<()> {
         let percent = |part: Duration, whole| 100.0 * part.div_duration_f64(whole);
         let when_idle = percent(idle_new.saturating_sub(*idle_old), IDLE);
         let of_checkpoints = percent(with.saturating_sub(*without), CHECKPOINT_INTERVAL);
-        println!("publication: {:.1} % of 0.4.0", percent(*new, *old));
+        println!(
+            "publication: {:.1} % of the previous release",
+            percent(*new, *old)
+        );
         println!(
             "of a core: {when_idle:.2} % when idle, and {of_checkpoints:.2} % for checkpoints while the store changes"
         );

@@ -27,7 +27,9 @@ async fn fair_eviction_costs_little() -> Result<()> {
     })
     .await;
     let costs = beside_release::cost_of_publications(&clusters, N_CONFIGURATIONS, SIZE).await?;
-    println!("CPU time of a node for {N_CONFIGURATIONS} publications, [this program, 0.4.0]: {costs:?}");
+    println!(
+        "CPU time of a node for {N_CONFIGURATIONS} publications, [this program, the previous release]: {costs:?}"
+    );
     if let [new, old] = costs[..] {
         ensure!(new.div_duration_f64(old) <= 1.1 || !speed::is_judged());
     }

@@ -22,13 +22,19 @@ fn settings(release: &str) -> Result<ClusterBuilder> {
     settings_after(&recorded(release, "guarded"), 60, 1)
 }
 
-/// Settings with the keys in `folder`, for nodes that run so many seconds after the backup there was saved.
-pub(super) fn settings_after(folder: &Path, seconds: i64, n_nodes: usize) -> Result<ClusterBuilder> {
+/// A clock that stands so many seconds after the backup in `folder` was saved.
+pub(super) fn clock_after(folder: &Path, seconds: i64) -> Result<WallClock> {
     let backup = fs::read_to_string(folder.join("backup.jsonl"))?;
     let head: Value = serde_json::from_str(backup.lines().next().context("no line")?)?;
     let saved: Timestamp = head["time"].as_str().context("no time")?.parse()?;
     let clock = WallClock::prepare()?;
     clock.set_ahead(saved.as_second() + seconds - Timestamp::now().as_second())?;
+    Ok(clock)
+}
+
+/// Settings with the keys in `folder`, for nodes that run so many seconds after the backup there was saved.
+pub(super) fn settings_after(folder: &Path, seconds: i64, n_nodes: usize) -> Result<ClusterBuilder> {
+    let clock = clock_after(folder, seconds)?;
     let nodes = (0..n_nodes).fold(Cluster::builder(n_nodes), |nodes, node| nodes.clock(node, &clock));
     Ok(nodes
         .flag("--auth", "on")

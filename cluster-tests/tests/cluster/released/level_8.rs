@@ -92,7 +92,7 @@ async fn each_backup_brings_back_the_escapes_of_its_secrets() -> Result<()> {
 async fn each_tenure_shows_a_long_absence_and_each_marker_serves_a_new_member() -> Result<()> {
     use std::time::{Duration, SystemTime};
 
-    use crate::released::stored_data::unpack;
+    use cluster_tests::recording::unpack;
 
     for release in since(WITH_LEVEL_8) {
         let folder = recorded(release, "level_8");

@@ -1,5 +1,5 @@
-//! Today's native API has every operation, parameter, field and value in the `openapi.json` of each release, and requires no
-//! more of a request.
+//! Today's native API has every operation, parameter, field and value in the `openapi.json` of the newest release, and
+//! requires no more of a request.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use crate::released::{WITH_NATIVE_API, recorded, since};
+use crate::released::{NEWEST, recorded};
 
 /// What a document says, one line for each fact.
 #[derive(Default)]
@@ -127,16 +127,14 @@ fn all_operations_fields_and_values_exist() -> Result<()> {
     let today = Facts::of(&read(
         &Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/openapi.json"),
     )?);
-    for release in since(WITH_NATIVE_API) {
-        let breaks = today.breaks(&Facts::of(&read(&recorded(release, "openapi.json"))?));
-        ensure!(breaks.is_empty(), "since {release}:\n{}", breaks.join("\n"));
-    }
+    let breaks = today.breaks(&Facts::of(&read(&recorded(NEWEST, "openapi.json"))?));
+    ensure!(breaks.is_empty(), "since {NEWEST}:\n{}", breaks.join("\n"));
     Ok(())
 }
 
 #[test]
 fn a_lost_operation_field_or_value_and_a_new_demand_are_noticed() -> Result<()> {
-    let document = read(&recorded(WITH_NATIVE_API, "openapi.json"))?;
+    let document = read(&recorded(NEWEST, "openapi.json"))?;
     let released = Facts::of(&document);
     for (pointer, value) in [
         ("/paths/~1rollcall~1v1~1why", json!({})),

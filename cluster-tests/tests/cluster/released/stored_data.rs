@@ -1,21 +1,20 @@
 //! Today's program opens the `data_dir` and the backup of each release, and serves all that `record/every_kind.py` has put in.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::{ClusterBuilder, SOON};
 use cluster_tests::command_line::rollcall_with;
+use cluster_tests::recording::{SINGLE_NODE, unpack};
 use cluster_tests::users::{TOKEN_FILE, password_of};
 use cluster_tests::{Cluster, Http, Node, binary, eventually};
 use serde_json::{Value, json};
-use xxhash_rust::xxh3::xxh3_64;
 
-use crate::released::{FIRST, WITH_BRIDGE, WITH_NATIVE_API, WITH_SECRETS, WITH_STORE, recorded, since};
+use crate::released::{
+    FIRST, RELEASES, WITH_BRIDGE, WITH_NATIVE_API, WITH_SECRETS, WITH_STORE, WITH_WEBHOOKS, recorded, since,
+};
 
-/// The address of the recorded node, as it stands in the names of its files.
-const RECORDED_NODE: &str = "127.0.0.77_8848";
 const ORDERS: &str = "namespaceId=dev&groupName=SHOP&serviceName=orders";
 const SHOP: &str = "tenant=dev&group=SHOP&dataId=shop.yaml";
 
@@ -31,77 +30,6 @@ pub(super) async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Resul
     node.start();
     node.ready().await;
     Ok(cluster)
-}
-
-pub(super) fn unpack(data_dir: &Path, node: &Node) -> Result<()> {
-    let mut archive = zip::ZipArchive::new(File::open(data_dir)?)?;
-    for index in 0..archive.len() {
-        let mut entry = archive.by_index(index)?;
-        let name = entry.enclosed_name().context("no name")?;
-        let name = name
-            .to_string_lossy()
-            .replace(RECORDED_NODE, &node.address().replace(':', "_"));
-        let mut bytes = Vec::new();
-        std::io::copy(&mut entry, &mut bytes)?;
-        if name.starts_with("ephemeral-") {
-            as_if_just_written(&mut bytes, name.ends_with(".changes"))?;
-        } else if name.starts_with("sites/") && !name.ends_with(".cluster") {
-            as_if_just_polled(&mut bytes)?;
-        }
-        let path = node.dir().join("data").join(name);
-        fs::create_dir_all(path.parent().context("no folder")?)?;
-        fs::write(path, bytes)?;
-    }
-    Ok(())
-}
-
-/// The saved lists of a site count for a day only. Their header has the time of the last poll, and its complement.
-fn as_if_just_polled(file: &mut [u8]) -> Result<()> {
-    let now = u64::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_millis())?;
-    file[8..16].copy_from_slice(&now.to_le_bytes());
-    file[16..24].copy_from_slice(&(!now).to_le_bytes());
-    Ok(())
-}
-
-/// A disk snapshot counts for ten minutes only, so its wall time is moved to the present. Both files must begin with the same
-/// time. Each block of the changes has a time too.
-fn as_if_just_written(file: &mut [u8], has_blocks: bool) -> Result<()> {
-    const HEAD: usize = 32;
-    const VERSION: usize = 7;
-    const BLOCK_HEAD: usize = 56;
-    const RECORD_HEAD: usize = 12;
-    static NOW: std::sync::LazyLock<Duration> =
-        std::sync::LazyLock::new(|| SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default());
-    let now = u64::try_from(NOW.as_millis())?.to_le_bytes();
-    let renew = |head: &mut [u8], wall: usize| {
-        head[wall..wall + 8].copy_from_slice(&now);
-        let (covered, checksum) = head.split_at_mut(head.len() - 8);
-        checksum.copy_from_slice(&xxh3_64(covered).to_le_bytes());
-    };
-    renew(&mut file[..HEAD], 8);
-    let mut at = HEAD;
-    let length_at =
-        |file: &[u8], at: usize| anyhow::Ok(u32::from_le_bytes(file[at..at + 4].try_into()?) as usize);
-    while has_blocks && at < file.len() {
-        if file[VERSION] == 1 {
-            renew(&mut file[at..at + BLOCK_HEAD], 0);
-            at += BLOCK_HEAD;
-        } else {
-            // The first record of the block begins with the time.
-            let length = length_at(file, at)?;
-            let (head, record) = file[at..at + RECORD_HEAD + length].split_at_mut(RECORD_HEAD);
-            record[..8].copy_from_slice(&now);
-            head[4..].copy_from_slice(&xxh3_64(record).to_le_bytes());
-        }
-        loop {
-            let length = length_at(file, at)?;
-            at += RECORD_HEAD + length;
-            if length == 0 {
-                break;
-            }
-        }
-    }
-    Ok(())
 }
 
 /// Whether `found` has all fields of `wanted`, and for each item of an array a matching one.
@@ -125,7 +53,7 @@ pub(super) async fn expect(http: &Http, path: &str, wanted: Value) {
     .await;
 }
 
-async fn has_operator_data(node: &Node) -> Result<()> {
+pub(super) async fn has_operator_data(node: &Node) -> Result<()> {
     let http = node.operator();
     let dev = json!({"namespace": "dev", "namespaceShowName": "开发", "namespaceDesc": "größer"});
     expect(
@@ -170,7 +98,7 @@ async fn has_operator_data(node: &Node) -> Result<()> {
 }
 
 /// One instance with heartbeats and one of a connection. Another is in quarantine, and one has deregistered.
-async fn has_ephemeral_instances(node: &Node) {
+pub(super) async fn has_ephemeral_instances(node: &Node) {
     let hosts = json!({"hosts": [{"ip": "10.0.0.1", "weight": 3.0}, {"ip": "10.0.0.4"}]});
     expect(
         &node.operator(),
@@ -180,7 +108,8 @@ async fn has_ephemeral_instances(node: &Node) {
     .await;
 }
 
-async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
+/// `token_file` has the machine token of the recording.
+pub(super) async fn has_replicated_data(node: &Node, release: &str, token_file: &str) -> Result<()> {
     let http = node.operator();
     let database = json!({"hosts": [{"ip": "127.0.0.78", "weight": 2.0, "ephemeral": false}]});
     expect(&http, "/nacos/v1/ns/instance/list?serviceName=database", database).await;
@@ -199,7 +128,7 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
         encrypted,
     )
     .await;
-    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config rollout") {
+    if is_since(WITH_BRIDGE, release) {
         expect(
             &http,
             "/rollcall/v1/rollout?name=stepwise",
@@ -222,7 +151,7 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
         .log_in("locked", &password_of("locked"))
         .await?
         .with_status(403)?;
-    let token = fs::read_to_string(recorded(release, "machine.token"))?;
+    let token = fs::read_to_string(recorded(release, token_file))?;
     let machine = node.http().with_token(token.trim());
     machine
         .call("GET /nacos/v1/ns/instance/list?serviceName=database")
@@ -232,14 +161,15 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
 }
 
 pub(super) fn is_since(first: &'static str, release: &str) -> bool {
-    since(first).any(|later| later == release)
+    let mut later = RELEASES.into_iter().skip_while(|it| *it != first);
+    later.any(|it| it == release)
 }
 
 /// Events with each kind of subject and of values. Those of `retired` are in a sealed segment, and the others in an open one.
 async fn has_events(node: &Node) {
     let (http, by) = (node.operator(), json!({"ip": "127.0.0.1"}));
     let retired = json!([
-        {"kind": "up", "cause": "registered", "by": by, "node": "127.0.0.77:8848", "after": {"healthy": true, "weight": 1.0}},
+        {"kind": "up", "cause": "registered", "by": by, "node": SINGLE_NODE, "after": {"healthy": true, "weight": 1.0}},
         {"kind": "down", "cause": "deregistered", "by": by, "subject": {"ip": "10.0.0.5", "port": 80, "cluster": "DEFAULT"}},
         {"kind": "serviceEmpty", "subject": {"type": "service"}},
     ]);
@@ -278,9 +208,8 @@ async fn has_notes_of_overrides(node: &Node) {
     .await;
 }
 
-/// A release that has the command has stored a role of a group.
-async fn has_group_role(node: &Node, release: &str) -> Result<()> {
-    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand groups") {
+async fn has_group_role(node: &Node, release: &str) {
+    if is_since(WITH_BRIDGE, release) {
         let wanted = json!({"provider": "ldap", "group": "cn=shop", "role": "ROLE_VIEWER"});
         expect(
             &node.operator(),
@@ -289,12 +218,11 @@ async fn has_group_role(node: &Node, release: &str) -> Result<()> {
         )
         .await;
     }
-    Ok(())
 }
 
-/// A release that has the command has stored a webhook. `state` is what it has beside its definition.
-async fn has_webhook(node: &Node, release: &str, state: Value) -> Result<()> {
-    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand webhooks") {
+/// `state` is what the webhook has beside its definition.
+async fn has_webhook(node: &Node, release: &str, state: Value) {
+    if is_since(WITH_WEBHOOKS, release) {
         let filter = json!({"types": ["config.changed", "service.empty"], "names": ["edited", "orders"]});
         let defined =
             json!({"name": "shop", "format": "feishu", "prefix": "报警", "filter": filter, "enabled": false});
@@ -307,12 +235,10 @@ async fn has_webhook(node: &Node, release: &str, state: Value) -> Result<()> {
             .await;
         }
     }
-    Ok(())
 }
 
-/// A release that has `config apply` has stored a baseline.
 async fn has_baseline(node: &Node, release: &str) -> Result<()> {
-    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config apply") {
+    if is_since(WITH_SECRETS, release) {
         let md5 = "c4ca4238a0b923820dcc509a6f75849b";
         let item = json!({"name": "stepwise", "baseline": {"before": md5, "after": md5}});
         let path = "/rollcall/v1/configurations/baselines";
@@ -329,9 +255,8 @@ async fn has_baseline(node: &Node, release: &str) -> Result<()> {
     Ok(())
 }
 
-/// A release that has the commands has stored a rule and a proposal.
-async fn has_rule_and_proposal(node: &Node, release: &str) -> Result<()> {
-    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config proposal") {
+async fn has_rule_and_proposal(node: &Node, release: &str) {
+    if is_since(WITH_BRIDGE, release) {
         let rule =
             json!({"pattern": "ruled:*:config/*", "rollout": {"steps": ["2"]}, "exemptRoles": ["dubbo"]});
         expect(&node.operator(), "/rollcall/v1/rules", json!({"items": [rule]})).await;
@@ -344,7 +269,6 @@ async fn has_rule_and_proposal(node: &Node, release: &str) -> Result<()> {
         })
         .await;
     }
-    Ok(())
 }
 
 async fn has_external_users_and_ai_resources(node: &Node) {
@@ -388,7 +312,7 @@ async fn takes_the_profile(node: &Node, release: &str) -> Result<()> {
         fs::read_to_string(recorded(release, "profile.toml"))?,
     );
     fs::create_dir(home.path().join("rollcall"))?;
-    let profile = profile.replace(&RECORDED_NODE.replace('_', ":"), &node.address());
+    let profile = profile.replace(SINGLE_NODE, &node.address());
     fs::write(home.path().join("rollcall/default.toml"), profile)?;
     let mut command = binary::command();
     command.arg("whoami").env("XDG_CONFIG_HOME", home.path());
@@ -458,9 +382,9 @@ async fn opens_whole(release: &str) -> Result<()> {
         .await;
         takes_the_profile(node, release).await?;
     }
-    has_rule_and_proposal(node, release).await?;
+    has_rule_and_proposal(node, release).await;
     has_baseline(node, release).await?;
-    has_group_role(node, release).await?;
+    has_group_role(node, release).await;
     has_bound_user(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;
@@ -470,10 +394,10 @@ async fn opens_whole(release: &str) -> Result<()> {
         release,
         json!({"queued": 2, "lastAttempt": {"status": 404}}),
     )
-    .await?;
+    .await;
     has_ephemeral_instances(node).await;
     has_operator_data(node).await?;
-    has_replicated_data(node, release).await?;
+    has_replicated_data(node, release, "machine.token").await?;
     // Old history goes with the next write, so this comes first.
     let command = [
         "config",
@@ -520,14 +444,14 @@ async fn is_restored_whole(release: &str) -> Result<()> {
     if is_since(WITH_NATIVE_API, release) {
         has_notes_of_overrides(node).await;
     }
-    has_rule_and_proposal(node, release).await?;
+    has_rule_and_proposal(node, release).await;
     has_baseline(node, release).await?;
-    has_group_role(node, release).await?;
+    has_group_role(node, release).await;
     has_bound_user(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;
     }
-    has_webhook(node, release, json!({"queued": 0})).await?;
+    has_webhook(node, release, json!({"queued": 0})).await;
     has_operator_data(node).await?;
-    has_replicated_data(node, release).await
+    has_replicated_data(node, release, "machine.token").await
 }

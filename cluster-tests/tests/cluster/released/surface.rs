@@ -1,4 +1,4 @@
-//! Today's program has every route, parameter, command, flag, setting and metric in the `surface.txt` of each release.
+//! Today's program has every route, parameter, command, flag, setting and metric in the `surface.txt` of the newest release.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -10,24 +10,19 @@ use cluster_tests::{Cluster, Instance, Service, SharedCluster, binary, eventuall
 
 use crate::monitoring::label_names;
 use crate::released::stored_data::upgraded;
-use crate::released::{FIRST, RELEASES, WITH_STORE, recorded, since};
+use crate::released::{NEWEST, WITH_STORE, recorded};
 
-/// The lines of one kind in a release, as words without the kind.
-fn lines(release: &str, kind: &str) -> Result<Vec<Vec<String>>> {
-    let text = fs::read_to_string(recorded(release, "surface.txt"))?;
+/// The lines of one kind, as words without the kind.
+fn lines(kind: &str) -> Result<Vec<Vec<String>>> {
+    let text = fs::read_to_string(recorded(NEWEST, "surface.txt"))?;
     let of_kind = text
         .lines()
         .filter_map(|line| line.strip_prefix(kind)?.strip_prefix(' '));
     let lines: Vec<Vec<_>> = of_kind
         .map(|line| line.split(' ').map(String::from).collect())
         .collect();
-    ensure!(!lines.is_empty(), "{release} has no {kind}");
+    ensure!(!lines.is_empty(), "{NEWEST} has no {kind}");
     Ok(lines)
-}
-
-fn of_all_releases(kind: &str) -> Result<BTreeSet<Vec<String>>> {
-    let all: Result<Vec<_>> = RELEASES.iter().map(|release| lines(release, kind)).collect();
-    Ok(all?.into_iter().flatten().collect())
 }
 
 fn nothing_is(missing: &[String]) -> Result<()> {
@@ -54,7 +49,7 @@ async fn all_routes_and_their_parameters_exist() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let document = cluster.node(0).http().get_json("/nacos/openapi.json").await?;
     let mut missing = Vec::new();
-    for route in of_all_releases("route")? {
+    for route in lines("route")? {
         let (method, path, wanted) = (&route[0], &route[1], &route[2..]);
         let operation = &document["paths"][path][method];
         if operation.is_null() {
@@ -76,17 +71,14 @@ async fn all_routes_and_their_parameters_exist() -> Result<()> {
 /// Arguments are read from left to right, so a command prints its help only if it knows all before `--help`.
 #[tokio::test]
 async fn all_commands_take_their_flags() -> Result<()> {
-    let mut calls = BTreeSet::new();
-    for release in since(FIRST) {
-        let commands = lines(release, "command")?;
-        for command in &commands {
-            let expanded = command.iter().flat_map(|word| match word.as_str() {
-                "+node" => commands[0].clone(),
-                _ => vec![word.clone()],
-            });
-            calls.insert(expanded.chain(["--help".to_owned()]).collect::<Vec<_>>());
-        }
-    }
+    let commands = lines("command")?;
+    let calls = commands.iter().map(|command| {
+        let expanded = command.iter().flat_map(|word| match word.as_str() {
+            "+node" => commands[0].clone(),
+            _ => vec![word.clone()],
+        });
+        Vec::from_iter(expanded.chain(["--help".to_owned()]))
+    });
     let mut missing = Vec::new();
     for call in calls {
         let output = run(&call).await?;
@@ -108,7 +100,7 @@ async fn all_settings_exist() -> Result<()> {
         .lines()
         .filter_map(|line| line.trim_start_matches("# ").split([' ', ':']).next());
     let keys: BTreeSet<_> = keys.collect();
-    let released = of_all_releases("setting")?.into_iter().flatten();
+    let released = lines("setting")?.into_iter().flatten();
     nothing_is(
         &released
             .filter(|key| !keys.contains(key.as_str()))
@@ -146,7 +138,7 @@ fn labels_by_metric(page: &str) -> BTreeMap<&str, BTreeSet<&str>> {
 #[tokio::test]
 async fn all_metrics_are_served_with_their_labels() -> Result<()> {
     let cluster = upgraded(WITH_STORE, Cluster::builder(1)).await?;
-    let (node, released) = (cluster.node(0), of_all_releases("metric")?);
+    let (node, released) = (cluster.node(0), lines("metric")?);
     let client = node.client().await?;
     client
         .register(&Service::new("counted"), &Instance::at("10.0.0.1", 80))
@@ -179,7 +171,7 @@ fn all_other_metrics_are_still_in_the_manual() -> Result<()> {
     let manual =
         fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/metrics.md"))?;
     let words: BTreeSet<_> = manual.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
-    let released = of_all_releases("documented-metric")?.into_iter().flatten();
+    let released = lines("documented-metric")?.into_iter().flatten();
     nothing_is(
         &released
             .filter(|name| !words.contains(name.as_str()))

@@ -1,7 +1,6 @@
 //! Nodes that come back on snapshots of their volumes, and the recovery from replicas that differ.
 
-#[cfg(feature = "all")]
-mod previous_release;
+mod old_fork;
 
 use std::fs;
 use std::process::Command;

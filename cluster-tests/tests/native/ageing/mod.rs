@@ -3,7 +3,7 @@
 mod absence;
 #[cfg(feature = "all")]
 mod chart;
-#[cfg(feature = "all")]
+#[cfg(feature = "extended")]
 mod old_tombstones;
 #[cfg(feature = "all")]
 mod workload;

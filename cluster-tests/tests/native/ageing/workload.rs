@@ -30,7 +30,7 @@ async fn spread(
     all.buffer_unordered(PARALLEL).try_collect().await
 }
 
-pub(super) fn pod(number: u32) -> Instance {
+fn pod(number: u32) -> Instance {
     Instance::at(&Ipv4Addr::from((10 << 24) + number).to_string(), 8080)
 }
 

@@ -4,8 +4,6 @@
 mod cost;
 mod endpoints;
 mod over_http;
-#[cfg(feature = "all")]
-mod previous_release;
 mod prompts;
 mod published;
 mod releases;

@@ -11,6 +11,8 @@ mod operators;
 #[cfg(feature = "extended")]
 mod outages;
 mod preflight;
+#[cfg(feature = "all")]
+mod previous_release;
 mod transitions;
 mod way_back;
 mod whole_move;

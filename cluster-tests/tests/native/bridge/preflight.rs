@@ -2,13 +2,11 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::command_line::rollcall;
-use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, Service, binary, eventually};
 use reqwest::Method;
 use serde_json::json;
 
-use super::fake_nacos::{Database, FakeNacos, Fault, PASSWORD, persistent_row};
-use super::{GROUP, PATIENCE, becomes, both_sides, finds, publish, read, start, try_start};
+use super::fake_nacos::{FakeNacos, Fault, PASSWORD};
+use super::{GROUP, becomes, both_sides, read, try_start};
 use crate::api::{Api, with_logins};
 
 #[cfg(feature = "extended")]
@@ -109,69 +107,5 @@ async fn only_administrators_reach_the_bridge() -> Result<()> {
     for path in ["bridge", "bridge/prune", "bridge/push", "bridge/finish"] {
         api.refused(Method::POST, path, None, 403, "forbidden").await?;
     }
-    Ok(())
-}
-
-#[tokio::test]
-#[ignore = "run by scripts/test.sh upgrade"]
-async fn no_bridge_starts_beside_a_member_of_the_previous_release() -> Result<()> {
-    let previous = EarlierRelease::Previous.program()?;
-    let (nacos, cluster) = (
-        FakeNacos::start().await?,
-        Cluster::builder(3).hold_back(2).launch(),
-    );
-    cluster.node(2).use_program(&previous);
-    cluster.node(2).start();
-    cluster.ready().await;
-    cluster.all_vote().await;
-    let reason = format!("{} runs an older version", cluster.node(2).address());
-    eventually("the refusal", PATIENCE, || async {
-        try_start(cluster.node(0), &[&nacos.url(0)])
-            .await?
-            .refused(&reason)
-    })
-    .await;
-    Ok(())
-}
-
-#[tokio::test]
-#[ignore = "run by scripts/test.sh upgrade"]
-async fn a_bridge_of_the_last_release_goes_on_and_gets_the_new_guards() -> Result<()> {
-    let last = EarlierRelease::Last.program()?;
-    let mut nacos = FakeNacos::start().await?;
-    let cluster = Cluster::builder(1).hold_back(0).launch();
-    let node = cluster.node(0);
-    node.use_program(&last);
-    node.start();
-    cluster.ready().await;
-    cluster.all_vote().await;
-    for name in ["a", "b", "c"] {
-        nacos.data().publish(name, "first");
-    }
-    nacos
-        .data()
-        .write_persistent("database", 1, Some(persistent_row(1)));
-    start(node, &nacos).await?;
-    nacos.data().has_auth = true;
-    node.use_program(binary::rollcall());
-    node.restart();
-    node.ready().await;
-
-    nacos.data().publish("a", "second");
-    becomes(node, "a", "second").await;
-    publish(node, "b", "second").await?.with_status(200)?;
-    assert_eq!(nacos.data().content("b").as_deref(), Some("second"));
-    assert_eq!(finds(node, &["openAccess"]).await["verdict"], "yes");
-    nacos.restart_with(Database::default()).await?;
-    eventually("the holds", PATIENCE, || async {
-        let status = finds(node, &["heldRemovals", "openAccess"]).await;
-        ensure!(status["findings"][0]["count"] == 4, "{status}");
-        Ok(())
-    })
-    .await;
-    cluster
-        .eventually_listed(&Service::new("database"), &["127.0.0.1:1"])
-        .await;
-    assert_eq!(read(node, "c").await?.text, "first");
     Ok(())
 }

@@ -5,8 +5,6 @@ mod busiest;
 #[cfg(feature = "all")]
 mod cost;
 mod disks;
-#[cfg(feature = "all")]
-mod previous_release;
 
 use std::path::PathBuf;
 

@@ -1,27 +1,14 @@
-//! A full history and a compacted log beside members of 0.4.0 and 0.5.0.
+//! A full history and a compacted log beside members of the previous release.
 
 use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, binary, replicas};
+use cluster_tests::{Cluster, binary, earlier_release, replicas};
 
 use super::{histories_agree, make_quiet_changes, publish, shell_at, undo_quiet_changes};
 use crate::cli::shell::PATIENCE;
-
-async fn with_small_history(program: &Path) -> Cluster {
-    let builder = Cluster::builder(3).flag("--history-size", "64KiB");
-    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
-    for node in cluster.nodes() {
-        node.use_program(program);
-        node.start();
-    }
-    cluster.ready().await;
-    cluster.all_vote().await;
-    cluster
-}
 
 /// Replaces each node in turn, while another one takes publications.
 async fn roll(cluster: &Cluster, program: &Path) -> Result<()> {
@@ -48,8 +35,8 @@ async fn roll(cluster: &Cluster, program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Publishes until each node has a snapshot marker, which the previous release must replace. The entries that stay in the log are
-/// small: a new leader of 0.4.0 sends them again before it takes writes, and a slow machine needs too long for large ones.
+/// Publishes until each node has compacted its log. The entries that stay in it are small, so that a slow machine can send them
+/// again in time.
 async fn compact_logs(cluster: &Cluster) -> Result<()> {
     const SHORTLY_BEFORE_COMPACTION: f64 = 62.0 * 1024.0 * 1024.0;
     let mut was_full = false;
@@ -69,36 +56,31 @@ async fn compact_logs(cluster: &Cluster) -> Result<()> {
     bail!("the logs were not compacted")
 }
 
-#[tokio::test]
-#[ignore = "run by scripts/test.sh upgrade"]
-async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_histories_equal() -> Result<()> {
-    let old = EarlierRelease::V0_4.program()?.canonicalize()?;
-    let cluster = with_small_history(&old).await;
-    roll(&cluster, binary::rollcall()).await?;
-    compact_logs(&cluster).await?;
-    publish(cluster.node(0), 0..100, 1_000).await?;
-    histories_agree(&cluster, 65).await;
-    make_quiet_changes(cluster.node(0)).await?;
-    publish(cluster.node(0), 0..150, 1_000).await?;
-    histories_agree(&cluster, 65).await;
-    undo_quiet_changes(cluster.node(0)).await?;
-    roll(&cluster, &old).await
-}
-
 /// Members of both versions plan evictions here, and apply those of the other.
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
-async fn an_upgrade_from_0_5_under_publications_with_a_full_history_leaves_equal_replicas() -> Result<()> {
-    let old = EarlierRelease::V0_5.program()?.canonicalize()?;
-    let cluster = with_small_history(&old).await;
-    make_quiet_changes(cluster.node(0)).await?;
-    publish(cluster.node(0), 0..150, 1_000).await?;
+async fn an_upgrade_and_its_rollback_refuse_no_publication_and_leave_equal_replicas() -> Result<()> {
+    let previous = earlier_release::program()?;
+    let builder = Cluster::builder(3).flag("--history-size", "64KiB");
+    let cluster = builder.program(&previous).start().await;
+    cluster.all_vote().await;
+    let fill_history = async || {
+        make_quiet_changes(cluster.node(0)).await?;
+        publish(cluster.node(0), 0..150, 1_000).await?;
+        histories_agree(&cluster, 65).await;
+        anyhow::Ok(())
+    };
+    fill_history().await?;
+    roll(&cluster, binary::rollcall()).await?;
+    undo_quiet_changes(cluster.node(1)).await?;
+    // Each of its contents nearly fills the history, so none of the earlier ones stays.
+    compact_logs(&cluster).await?;
+    publish(cluster.node(0), 0..100, 1_000).await?;
     histories_agree(&cluster, 65).await;
-    for program in [binary::rollcall(), &old] {
-        roll(&cluster, program).await?;
-        // Only a comparison after a restart is sure to cover the last write.
-        cluster.node(0).replace_program(program, PATIENCE).await;
-        replicas::found_equal(&cluster).await;
-    }
+    fill_history().await?;
+    roll(&cluster, &previous).await?;
+    // Only a comparison after a restart is sure to cover the last write.
+    cluster.node(0).replace_program(&previous, PATIENCE).await;
+    replicas::found_equal(&cluster).await;
     undo_quiet_changes(cluster.node(1)).await
 }

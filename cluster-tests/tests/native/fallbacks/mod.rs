@@ -4,8 +4,6 @@
 mod cost;
 mod explanations;
 mod lists;
-#[cfg(feature = "all")]
-mod previous_release;
 mod rules;
 mod starts;
 

@@ -1,9 +1,7 @@
-//! Users of LDAP and OIDC while a cluster of 0.2.0 is upgraded.
+//! Users of LDAP and OIDC while a cluster of the previous release is upgraded.
 
 use anyhow::Result;
-use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::wait::try_eventually;
-use cluster_tests::{Node, binary};
+use cluster_tests::{Node, binary, earlier_release};
 use serde_json::json;
 
 use super::fake_directory::FakeDirectory;
@@ -12,8 +10,7 @@ use super::steps::{PATIENCE, logs_in_as, stands_for};
 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
-async fn users_keep_their_roles_at_each_step_and_get_their_ids_after_the_last() -> Result<()> {
-    let former = EarlierRelease::Last.program()?;
+async fn users_keep_their_roles_and_their_ids_at_each_step() -> Result<()> {
     let (directory, provider) = (FakeDirectory::start().await?, FakeProvider::start().await?);
     directory.set(&["uid:ann|entryUUID:1|memberOf:CN=Équipe", "uid:bob|entryUUID:2"]);
     provider.respond("/userinfo", 401, &json!({}));
@@ -21,12 +18,7 @@ async fn users_keep_their_roles_at_each_step_and_get_their_ids_after_the_last() 
         .with_ldap(&directory.url)
         .flag("--oidc-issuer", &provider.issuer)
         .flag("--oidc-client-id", "rollcall");
-    let cluster = nodes.hold_back(0).hold_back(1).launch();
-    for node in cluster.nodes() {
-        node.use_program(&former);
-        node.start();
-    }
-    cluster.ready().await;
+    let cluster = nodes.program(&earlier_release::program()?).start().await;
     cluster.all_vote().await;
     let first = cluster.node(0);
     let of_okta =
@@ -54,21 +46,6 @@ async fn users_keep_their_roles_at_each_step_and_get_their_ids_after_the_last() 
             is_served(node, &format!("password-{step}")).await?;
         }
     }
-    try_eventually(PATIENCE, || async {
-        let log = first
-            .operator()
-            .call("GET /rollcall/audit?contains=with%20an%20id")
-            .await?
-            .text;
-        anyhow::ensure!(
-            ["LDAP_ann", "LDAP_bob", "00u1"]
-                .iter()
-                .all(|part| log.contains(part)),
-            "{log}"
-        );
-        Ok(())
-    })
-    .await?;
     directory.set(&["uid:ann|entryUUID:3"]);
     logs_in_as(first, ("ann", "password-new"), "").await
 }

@@ -3,8 +3,6 @@
 mod commands;
 mod every_write;
 mod pipelines;
-#[cfg(feature = "all")]
-mod previous_release;
 mod proposals;
 mod repairs;
 mod rules;

@@ -6,8 +6,6 @@ mod clock_steps;
 mod events;
 mod failures;
 mod network;
-#[cfg(feature = "all")]
-mod previous_release;
 pub(crate) mod receiver;
 mod refusals;
 

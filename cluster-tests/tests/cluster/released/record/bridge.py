@@ -2,6 +2,7 @@
 
 import subprocess
 import urllib.request
+from collections.abc import Callable
 
 from neighbours import HOST, NACOS_PORT, PORT_BEHIND_NACOS
 from node import Node, wait_for
@@ -9,7 +10,8 @@ from node import Node, wait_for
 ADMIN_PASSWORD = "password-of-nacos"
 
 
-def start_bridge(node: Node) -> None:
+def run_bridge(node: Node, fill: Callable[[Node], None]) -> None:
+    """Kills the node at the end."""
     home = node.home / "nacos"
     home.mkdir()
     address = ["--bind", HOST, "--port", str(PORT_BEHIND_NACOS), "--grpc-port", str(NACOS_PORT + 1000)]
@@ -27,11 +29,15 @@ def start_bridge(node: Node) -> None:
         wait_for("the bridge", has_started)
         wait_for("a write through the bridge", lambda: publish("on-both-sides"))
         if "\n  push " in node.help("bridge"):
-            hold_removals(node)
+            fill(node)
     finally:
         node.kill()
         nacos.kill()
         nacos.wait()
+
+
+def call_nacos(node: Node, method: str, path: str) -> str:
+    return node.send(urllib.request.Request(f"http://{HOST}:{NACOS_PORT}/nacos/v1/{path}", method=method))
 
 
 def hold_removals(node: Node) -> None:
@@ -40,7 +46,7 @@ def hold_removals(node: Node) -> None:
     def at_nacos(method: str, name: str) -> None:
         instance = f"ns/instance?serviceName={name}&ip=127.0.0.78&port=1&ephemeral=false"
         for path in [f"cs/configs?group=SHOP&dataId={name}&content=1", instance]:
-            node.send(urllib.request.Request(f"http://{HOST}:{NACOS_PORT}/nacos/v1/{path}", method=method))
+            call_nacos(node, method, path)
 
     def n_copies(name: str) -> int:
         instances = node.call("GET /nacos/v1/ns/instance/list", serviceName=name)

@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
@@ -167,12 +167,22 @@ def users(node: Node, token: Path) -> None:
 
 
 def connect_provider(node: Node, user: str | None = None, password: str | None = None) -> None:
-    threading.Thread(target=lambda: asyncio.run(stay_connected(node.home, user, password)), daemon=True).start()
+    async def register(naming: NacosNamingService) -> None:
+        await naming.register_instance(RegisterInstanceParam(service_name="orders", group_name="SHOP", ip="10.0.0.4", port=80))
+
+    connect(node, register, user, password)
     wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
 
 
-async def stay_connected(home: Path, user: str | None, password: str | None) -> None:
-    config = ClientConfigBuilder().server_address(f"{HOST}:{PORT}").namespace_id("dev").username(user).password(password)
-    naming = await NacosNamingService.create_naming_service(config.cache_dir(str(home)).log_dir(str(home)).build())
-    await naming.register_instance(RegisterInstanceParam(service_name="orders", group_name="SHOP", ip="10.0.0.4", port=80))
-    await asyncio.Event().wait()
+def connect(
+    node: Node, register: Callable[[NacosNamingService], Awaitable[None]], user: str | None = None, password: str | None = None
+) -> None:
+    """Starts a gRPC client in the namespace `dev`, which stays until the recorder ends."""
+
+    async def stay_connected() -> None:
+        config = ClientConfigBuilder().server_address(f"{node.host}:{PORT}").namespace_id("dev").username(user).password(password)
+        config.cache_dir(str(node.home)).log_dir(str(node.home))
+        await register(await NacosNamingService.create_naming_service(config.build()))
+        await asyncio.Event().wait()
+
+    threading.Thread(target=lambda: asyncio.run(stay_connected()), daemon=True).start()

@@ -14,11 +14,6 @@ SECOND_HOST = "127.0.0.80"
 SHORTLY_BEFORE_COMPACTION = 63 << 20
 
 
-def has_level_8(node: Node) -> bool:
-    version = node.output("--version").split()[1]
-    return [int(part) for part in version.split(".")[:2]] >= [0, 5]
-
-
 def list_members(home: Path, *hosts: str) -> Path:
     file = home / "members.conf"
     file.write_text("".join(f"{host}:{PORT}\n" for host in hosts), encoding="utf-8")

@@ -7,6 +7,7 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
+import zipfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -31,9 +32,11 @@ def wait_for(what: str, is_done: Callable[[], bool]) -> None:
 
 
 class Node:
-    def __init__(self, program: Path, home: Path, *flags: str) -> None:
+    def __init__(self, program: Path, home: Path, *flags: str, host: str = HOST) -> None:
+        home.mkdir(parents=True, exist_ok=True)
         self.program, self.home, self.data_dir = program, home, home / "data"
-        self.address = ["--bind", HOST, "--port", str(PORT)]
+        self.host, self.base = host, f"http://{host}:{PORT}"
+        self.address = ["--bind", host, "--port", str(PORT)]
         self.flags = flags
         self.token = ""
         self.process = self.start()
@@ -45,9 +48,12 @@ class Node:
     def wait_until_ready(self) -> None:
         wait_for("readiness", lambda: bool(self.call("GET /nacos/v1/console/health/readiness")))
 
-    def restart(self) -> None:
+    def stop(self) -> None:
         self.process.terminate()
         self.process.wait()
+
+    def restart(self) -> None:
+        self.stop()
         self.process = self.start()
         self.wait_until_ready()
 
@@ -63,7 +69,7 @@ class Node:
     def native(self, method: str, path: str, **body: object) -> Any:
         """Calls the native API."""
         data = json.dumps(body).encode() if body else None
-        return json.loads(self.send(urllib.request.Request(f"{BASE}/rollcall/v1/{path}", data, method=method)) or "null")
+        return json.loads(self.send(urllib.request.Request(f"{self.base}/rollcall/v1/{path}", data, method=method)) or "null")
 
     def send(self, request: urllib.request.Request) -> str:
         if self.token:
@@ -76,7 +82,7 @@ class Node:
 
     def call(self, request: str, headers: dict[str, str] | None = None, **parameters: str) -> str:
         method, path = request.split()
-        url = f"{BASE}{path}?{urllib.parse.urlencode(parameters)}"
+        url = f"{self.base}{path}?{urllib.parse.urlencode(parameters)}"
         return self.send(urllib.request.Request(url, method=method, headers=headers or {}))
 
     def output(self, *arguments: str, **variables: str) -> str:
@@ -95,3 +101,10 @@ class Node:
     def kill(self) -> None:
         self.process.kill()
         self.process.wait()
+
+    def archive_data(self, file: Path) -> None:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
+            for path in sorted(self.data_dir.rglob("*")):
+                if path.is_file():
+                    archive.write(path, path.relative_to(self.data_dir))

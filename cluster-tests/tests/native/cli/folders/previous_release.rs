@@ -1,9 +1,7 @@
-//! The commands of 0.3.0 and of today take turns on one folder, before, during and after an upgrade.
+//! The commands of the previous release and of today take turns on one folder, before, during and after an upgrade.
 
 use anyhow::Result;
-use cluster_tests::Cluster;
-use cluster_tests::binary;
-use cluster_tests::earlier_release::EarlierRelease;
+use cluster_tests::{Cluster, binary, earlier_release};
 use serde_json::json;
 
 use super::{Shell, get, write};
@@ -12,22 +10,17 @@ use crate::cli::shell::PATIENCE;
 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
-async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()> {
-    let former = EarlierRelease::V0_3.program()?.canonicalize()?;
-    let cluster = Cluster::builder(2).hold_back(0).hold_back(1).launch();
-    for node in cluster.nodes() {
-        node.use_program(&former);
-        node.start();
-    }
-    cluster.ready().await;
+async fn a_pipeline_works_with_each_command_at_each_node() -> Result<()> {
+    let previous = earlier_release::program()?;
+    let cluster = Cluster::builder(2).program(&previous).start().await;
     cluster.all_vote().await;
     Api::of(cluster.node(0))
         .post("namespace?namespace=7f3a", json!({"name": "stage"}))
         .await?;
     let shell = Shell::new()?.with("ROLLCALL_NODE", &cluster.node(0).address());
-    let old = former.display().to_string();
+    let old = previous.display().to_string();
     let mut n_runs = 0;
-    let mut take_turns = async |has_source: bool| {
+    let mut take_turns = async || {
         for node in cluster.nodes() {
             let at = format!("--node {}", node.address());
             shell
@@ -38,11 +31,10 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
                 shell.ok("rm -rf conf").await?;
                 write(&shell, "conf/stage/G/a", n_runs.to_string())?;
                 write(&shell, &format!("conf/stage/G/only-{n_runs}"), "1")?;
-                let apply = format!("{publisher} config apply conf --prune {at}");
-                match has_source && publisher == "rollcall" {
-                    true => shell.fails(&apply, 0, "belongs to the source shop").await?,
-                    false => drop(shell.ok(&apply).await?),
-                }
+                let source = format!("--source shop --revision {n_runs}");
+                shell
+                    .ok(&format!("{publisher} config apply conf --prune {source} {at}"))
+                    .await?;
                 let drift = format!(
                     "{checker} config export --dir conf {at} >/dev/null && {checker} config apply conf --prune --dry-run --exit-code {at}"
                 );
@@ -55,21 +47,13 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
         }
         anyhow::Ok(())
     };
-    let named = "rollcall config apply conf --source shop --revision";
     for node in cluster.nodes() {
-        take_turns(false).await?;
-        shell.fails(&format!("{named} 2"), 1, "older version").await?;
+        take_turns().await?;
         node.replace_program(binary::rollcall(), PATIENCE).await;
         cluster.ready().await;
         cluster.all_vote().await;
     }
-    for node in cluster.nodes() {
-        shell
-            .shows(&format!("{named} 2 --node {}", node.address()), &["2 unchanged"])
-            .await?;
-    }
-    take_turns(true).await?;
-    shell
-        .fails(&format!("{named} 1"), 1, "older than revision 2")
-        .await
+    take_turns().await?;
+    let outdated = "rollcall config apply conf --source shop --revision 1";
+    shell.fails(outdated, 1, "older than revision 12").await
 }
