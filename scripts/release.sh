@@ -37,15 +37,19 @@ documents() {
 }
 
 debian_package() {
-  local root=$work/debian
+  local root=$work/debian script
   install -D -m 755 "$program" "$root/usr/bin/rollcall"
   install -D -m 644 deploy/debian/rollcall.service -t "$root/usr/lib/systemd/system"
   install -D -m 644 deploy/debian/sysusers.conf "$root/usr/lib/sysusers.d/rollcall.conf"
-  install -D -m 644 deploy/debian/rollcall.toml -t "$root/etc/rollcall"
+  install -D -m 644 deploy/debian/rollcall.toml -t "$root/usr/share/rollcall"
+  install -d "$root/etc/rollcall" "$root/DEBIAN"
   documents "$root/usr/share/doc/rollcall"
   mv "$root/usr/share/doc/rollcall/LICENSE" "$root/usr/share/doc/rollcall/copyright"
-  install -D -m 755 deploy/debian/{postinst,prerm,postrm} -t "$root/DEBIAN"
-  echo /etc/rollcall/rollcall.toml >"$root/DEBIAN/conffiles"
+  # preinst runs before any file of the package is unpacked, so each script gets a copy of what it sources.
+  for script in preinst postinst prerm postrm; do
+    sed -e '\|^\. \./node-settings.sh$|{r deploy/debian/node-settings.sh' -e 'd;}' "deploy/debian/$script" >"$root/DEBIAN/$script"
+    chmod 755 "$root/DEBIAN/$script"
+  done
   cat >"$root/DEBIAN/control" <<END
 Package: rollcall
 Version: $version

@@ -3,9 +3,11 @@
     scripts/test.sh deploy
 
 The container has a network of its own, and its changes are gone when it ends.
+CLUSTER_TESTS_PREVIOUS_PROGRAM names the program of 0.8.0.
 """
 
 import contextlib
+import itertools
 import os
 import pathlib
 import re
@@ -28,19 +30,25 @@ bind = "{address}"
 advertise = "{address}:8848"
 member_file = "/etc/rollcall/members"
 cluster_secret_file = "/etc/rollcall/secret"
-auth = "on"
 """
+# At another address of loopback, a node would not read the store that it has created at its installation.
+ADDRESSES = [f"192.0.2.{number}" for number in (1, 2, 3)]
+FORMER_COMMIT = "266a2817"
+FORMER, NEW = "/packages/rollcall_0.8.0_test.deb", "/packages/rollcall_1.0_test.deb"
+DROP_IN = "/etc/systemd/system/rollcall.service.d/own.conf"
 FETCH = """
 import sys, urllib.request
-request = urllib.request.Request("http://127.0.0.1:8848" + sys.argv[1], method=sys.argv[2])
+request = urllib.request.Request(sys.argv[1], method=sys.argv[2])
 print(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10).read().decode())
 """
 
 
 def run(*command, environment=None):
+    """Nobody answers a question of the command."""
     done = subprocess.run(
-        command, cwd=ROOT, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={**os.environ, **(environment or {})}
-    )
+        command, cwd=ROOT, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        env={**os.environ, **(environment or {})},
+    )  # fmt: skip
     if done.returncode != 0:
         raise AssertionError(f"{' '.join(map(str, command))}: exit code {done.returncode}\n{done.stdout[-4000:]}")
     return done.stdout.strip()
@@ -101,19 +109,27 @@ class Container:
 
     def fails(self, *command):
         """Runs a command that must fail. Returns its output."""
-        done = subprocess.run([*self.enter, *command], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        done = subprocess.run([*self.enter, *command], text=True, **streams)
         assert done.returncode != 0, f"{' '.join(command)} succeeded: {done.stdout}"
         return done.stdout
 
-    def get(self, path, method="GET"):
+    def get(self, path, method="GET", host="127.0.0.1"):
         """Asks the node, over the network of the container."""
-        return run("nsenter", f"--target={self.first}", "--net", sys.executable, "-c", FETCH, path, method)
+        return run("nsenter", f"--target={self.first}", "--net", sys.executable, "-c", FETCH, f"http://{host}:8848{path}", method)
 
     def property(self, name):
         return self.run("systemctl", "show", "--value", f"--property={name}", "rollcall")
 
     def write(self, path, text):
         self.run("sh", "-c", 'mkdir -p "$(dirname "$1")" && printf %s "$2" >"$1"', "sh", path, text)
+
+    def add_setting(self, line):
+        self.run("sh", "-c", 'echo "$1" >>"$2"', "sh", line, SETTINGS)
+
+    def shows(self, command, pattern):
+        """How often the output of a command of Rollcall has this pattern."""
+        return len(re.findall(pattern, self.run("sh", "-c", f"ROLLCALL_CONFIG={SETTINGS} rollcall {command} 2>&1 || true")))
 
     def end(self):
         # All processes of the container end with the first one.
@@ -138,7 +154,7 @@ def has_data(container):
 
 
 def installs(container):
-    container.run("dpkg", "-i", "/packages/rollcall_1.0_test.deb")
+    container.run("dpkg", "-i", NEW)
     # The installation ends when the node serves.
     assert container.property("ActiveState") == "active"
     assert container.property("StatusText") == "serving"
@@ -158,12 +174,23 @@ def is_hardened(container):
 
 
 def keeps_data_and_settings_when_upgraded(container):
-    container.run("sh", "-c", f"echo 'log_format = \"json\"' >>{SETTINGS}")
+    container.add_setting('log_format = "json"')
     former = container.property("MainPID")
     container.run("dpkg", "-i", "/packages/rollcall_1.1_test.deb")
     assert container.property("MainPID") != former, "the former program still runs"
     assert "log_format" in container.run("cat", SETTINGS)
     assert has_data(container)
+
+
+def leaves_a_node_running_whose_settings_the_new_version_refuses(container):
+    former = container.property("MainPID")
+    container.add_setting('bind = "0.0.0.0"\nadvertise = "127.0.0.1:8848"')
+    said = container.fails("dpkg", "-i", "/packages/rollcall_1.1_test.deb")
+    assert 'auth = "off"' in said and "dpkg --configure rollcall" in said, said
+    assert container.property("MainPID") == former and has_data(container)
+    container.add_setting('auth = "off"')
+    container.run("dpkg", "--configure", "rollcall")
+    assert container.property("MainPID") != former and has_data(container)
 
 
 def restarts_a_node_that_hangs(container):
@@ -201,37 +228,136 @@ def removes_all_when_purged(container):
     assert container.run("sh", "-c", left) == ""
 
 
-def forms_a_cluster_of_three(first):
+def is_refused(machine, *texts):
+    """The upgrade from 0.8.0 fails with these texts, and changes nothing."""
+    former = machine.property("MainPID")
+    said = machine.fails("dpkg", "-i", NEW)
+    assert all(text in said for text in texts), said
+    assert machine.run("dpkg-query", "--show", "--showformat=${Version} ${Status}", "rollcall") == "0.8.0 install ok installed"
+    assert machine.run("rollcall", "--version").startswith("rollcall 0.8.0 ")
+    assert (machine.property("MainPID"), machine.property("StatusText")) == (former, "serving")
+
+
+def is_upgraded(machine):
+    former, settings = machine.property("MainPID"), machine.run("cat", SETTINGS)
+    machine.run("dpkg", "-i", NEW)
+    assert machine.property("MainPID") != former and machine.property("StatusText") == "serving"
+    assert machine.run("cat", SETTINGS) == settings
+
+
+def upgrades_a_loopback_node_of_0_8_0_without_a_question(container):
+    container.run("dpkg", "-i", FORMER)
+    container.get("/nacos/v1/console/namespaces?customNamespaceId=kept&namespaceName=kept", "POST")
+    container.add_setting('log_format = "json"')
+    is_upgraded(container)
+    assert has_data(container)
+    container.run("dpkg", "-i", FORMER)
+    assert has_data(container), "the way back has lost data"
+
+
+def finds_an_open_address_in_the_environment_file_of_the_unit(container):
+    container.write(DROP_IN, "[Service]\nEnvironmentFile=/etc/default/rollcall\n")
+    container.write("/etc/default/rollcall", "ROLLCALL_BIND=0.0.0.0\nROLLCALL_ADVERTISE=127.0.0.1:8848\n")
+    is_refused(container, 'auth = "on"', 'auth = "off"')
+    container.run("rm", DROP_IN)
+
+
+def keeps_0_8_0_where_a_sample_secret_undoes_logins(container):
+    for line in ('bind = "0.0.0.0"', 'advertise = "127.0.0.1:8848"', 'members = "127.0.0.1:8848,127.0.0.1:8858"', 'auth = "on"'):
+        container.add_setting(line)
+    container.add_setting('cluster_secret = "ThisIsMyCustomSecretKey012345678"')
+    is_refused(container, "well-known sample", "trust_listed_members = true")
+    container.add_setting("trust_listed_members = true")
+    # Without its second member, the node would not become ready.
+    container.run("dpkg", "--unpack", NEW)
+    container.run("rollcall", "settings", "--config", SETTINGS)
+    container.run("dpkg", "--purge", "rollcall")
+
+
+@contextlib.contextmanager
+def three_machines(first, package, more_settings):
     """Follows "Set up three nodes" of the manual. The machines share one network, with an address for each."""
-    # At another address of loopback, a node would not read the store that it has created at its installation.
-    addresses = [f"192.0.2.{number}" for number in (1, 2, 3)]
-    for address in addresses:
-        run("nsenter", f"--target={first.first}", "--net", "ip", "address", "add", address, "dev", "lo")
+    for address in ADDRESSES:
+        run("nsenter", f"--target={first.first}", "--net", "ip", "address", "replace", address, "dev", "lo")
     with contextlib.ExitStack() as stack:
         machines = [first]
         for number in (2, 3):
             machines.append(Container(first.files, number, beside=first))
             stack.callback(machines[-1].end)
-        for machine, address in zip(machines, addresses, strict=True):
+        for machine, address in zip(machines, ADDRESSES, strict=True):
             until("the system runs", machine.is_up)
-            machine.run("dpkg", "-i", "/packages/rollcall_1.0_test.deb")
+            machine.run("dpkg", "-i", package)
             machine.write("/etc/rollcall/secret", "0123456789abcdef" * 4)
             machine.run("sh", "-c", "chgrp rollcall /etc/rollcall/secret && chmod 640 /etc/rollcall/secret")
-            machine.write("/etc/rollcall/members", "".join(f"{member}:8848\n" for member in addresses))
-            machine.write(SETTINGS, MEMBER_SETTINGS.format(address=address))
+            machine.write("/etc/rollcall/members", "".join(f"{member}:8848\n" for member in ADDRESSES))
+            machine.write(SETTINGS, MEMBER_SETTINGS.format(address=address) + more_settings)
             # The next installation needs the port at 127.0.0.1.
             machine.run("systemctl", "stop", "rollcall")
             machine.run("systemctl", "start", "--no-block", "rollcall")
         for machine in machines:
             until("the node serves", lambda machine=machine: machine.property("StatusText") == "serving")
+        until("all are up and vote", lambda: all_vote(first))
+        yield machines
+    first.run("dpkg", "--purge", "rollcall")
 
-        def shows(machine, command, text):
-            line = f"ROLLCALL_CONFIG={SETTINGS} rollcall {command} 2>&1 || true"
-            return len(re.findall(text, machine.run("sh", "-c", line)))
 
-        until("all are up and vote", lambda: shows(first, "members", r" up +(leader|follower) ") == 3)
-        assert shows(first, "rights add shop 'public:*:*' rw", "^ok$")
-        until("the last node has the permission", lambda: shows(machines[-1], "rights", "shop"))
+def all_vote(machine):
+    return machine.shows("members", r" up +(leader|follower) ") == 3
+
+
+def forms_a_cluster_of_three(first):
+    with three_machines(first, NEW, 'auth = "on"\n') as machines:
+        assert first.shows("rights add shop 'public:*:*' rw", "^ok$")
+        until("the last node has the permission", lambda: machines[-1].shows("rights", "shop"))
+
+
+def upgrades_an_open_cluster_of_0_8_0_only_with_its_line(first):
+    """Each machine gets the line in another place. After each step, callers without a login write and read at all nodes."""
+    written = []
+
+    def answers(host, query, method, text):
+        try:
+            return first.get(f"/nacos/v1/cs/configs?group=g&dataId={query}", method, host) == text
+        except AssertionError:
+            return False
+
+    def all_serve():
+        written.append(f"write-{len(written)}")
+        until("a write is acknowledged", lambda: answers(ADDRESSES[0], f"{written[-1]}&content=kept", "POST", "true"))
+        for host, name in itertools.product(ADDRESSES, written):
+            until(f"{host} has {name}", lambda host=host, name=name: answers(host, name, "GET", "kept"))
+
+    with three_machines(first, FORMER, "") as machines:
+        for machine in machines:
+            is_refused(machine, 'auth = "on"', 'auth = "off"', "warn")
+        all_serve()
+        machines[0].add_setting('auth = "off"')
+        machines[1].write(DROP_IN, "[Service]\nEnvironmentFile=/etc/default/rollcall\n")
+        machines[1].write("/etc/default/rollcall", "ROLLCALL_AUTH=off\n")
+        machines[2].write(DROP_IN, f"[Service]\nExecStart=\nExecStart=/usr/bin/rollcall --config {SETTINGS} \\\n  --auth off\n")
+        for machine in machines:
+            is_upgraded(machine)
+            until("all are up and vote", lambda: all_vote(first))
+            all_serve()
+        assert not first.shows("members", r" 0\.8\.0 "), "a node has the former version"
+
+
+def make_former_package(into):
+    """Packs the program of 0.8.0 with the unit, the settings and the scripts of that release."""
+    with tempfile.TemporaryDirectory() as scratch:
+        root = pathlib.Path(scratch, "root")
+        places = {"rollcall.service": UNIT, "rollcall.toml": SETTINGS, "sysusers.conf": "/usr/lib/sysusers.d/rollcall.conf"}
+        for name, place in (places | {script: f"/DEBIAN/{script}" for script in ("postinst", "prerm", "postrm")}).items():
+            file = root / place[1:]
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(run("git", "show", f"{FORMER_COMMIT}:deploy/debian/{name}") + "\n")
+            file.chmod(0o644 if name in places else 0o755)
+        run("install", "-D", "--strip", os.environ["CLUSTER_TESTS_PREVIOUS_PROGRAM"], root / "usr/bin/rollcall")
+        (root / "DEBIAN/conffiles").write_text(f"{SETTINGS}\n")
+        fields = {"Package": "rollcall", "Version": "0.8.0", "Architecture": run("dpkg", "--print-architecture")}
+        fields |= {"Maintainer": "The Rollcall maintainers", "Description": "the previous release"}
+        (root / "DEBIAN/control").write_text("".join(f"{name}: {text}\n" for name, text in fields.items()))
+        run("dpkg-deb", "-Znone", "--root-owner-group", "--build", root, pathlib.Path(into, pathlib.Path(FORMER).name))
 
 
 def make_packages(into):
@@ -242,14 +368,23 @@ def make_packages(into):
         package.rename(package.with_name(f"rollcall_{version}_test.deb"))
 
 
+def title(test):
+    return test.__name__.replace("0_8_0", "0.8.0").replace("_", " ")
+
+
 def main():
     tests = [
-        installs, is_hardened, keeps_data_and_settings_when_upgraded, restarts_a_node_that_hangs,
-        ends_with_one_line_for_wrong_settings, keeps_data_when_removed, removes_all_when_purged, forms_a_cluster_of_three,
+        installs, is_hardened, keeps_data_and_settings_when_upgraded,
+        leaves_a_node_running_whose_settings_the_new_version_refuses, restarts_a_node_that_hangs,
+        ends_with_one_line_for_wrong_settings, keeps_data_when_removed, removes_all_when_purged,
+        upgrades_a_loopback_node_of_0_8_0_without_a_question, finds_an_open_address_in_the_environment_file_of_the_unit,
+        keeps_0_8_0_where_a_sample_secret_undoes_logins, forms_a_cluster_of_three,
+        upgrades_an_open_cluster_of_0_8_0_only_with_its_line,
     ]  # fmt: skip
     passed = 0
     with tempfile.TemporaryDirectory(prefix="rollcall-package.") as files:
         make_packages(files)
+        make_former_package(files)
         container = Container(files)
         try:
             until("the system runs", container.is_up)
@@ -257,10 +392,10 @@ def main():
                 began = time.monotonic()
                 test(container)
                 passed += 1
-                print(f"ok the package {test.__name__.replace('_', ' ')}, {time.monotonic() - began:.0f} s", flush=True)
+                print(f"ok the package {title(test)}, {time.monotonic() - began:.0f} s", flush=True)
         except AssertionError as error:
             # Each test needs the state that the one before has left.
-            print(f"FAILED the package {tests[passed].__name__.replace('_', ' ')}: {error}", flush=True)
+            print(f"FAILED the package {title(tests[passed])}: {error}", flush=True)
         finally:
             container.end()
     print(f"deploy: {passed} passed, {len(tests) - passed} failed")
