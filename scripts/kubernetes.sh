@@ -4,7 +4,7 @@
 #   scripts/kubernetes.sh            all steps, in less than 15 minutes
 #   scripts/kubernetes.sh STEP...    only these steps; an unknown name prints all names
 #
-# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_PREVIOUS_PROGRAM that of the release 9b1b697. Without them,
+# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_PREVIOUS_PROGRAM that of the release 0.8.0. Without them,
 # the script builds the programs. After a failure, .cache/logs/kubernetes has the logs of all pods, clients and Kubernetes.
 # Needs root, cgroup v1 and micromamba, and installs the rest.
 # shellcheck source=scripts/lib.sh
@@ -14,7 +14,7 @@ if [[ ${1:-} == -* ]]; then
   print_help
   exit
 fi
-former=9b1b697
+former=266a2817
 lack=$(scripts/mini-cluster.sh lack)
 [ -z "$lack" ] || die "Kubernetes cannot run here: $lack"
 
@@ -50,10 +50,11 @@ finish() {
 trap 'finish $?' EXIT
 trap 'exit 130' INT TERM
 rm -rf "$kept"
-git archive $former deploy/helm/rollcall | tar -x -C "$dir"
+git archive $former deploy/helm/rollcall deploy/kubernetes | tar -x -C "$dir"
+version_in() { sed -n 's/^appVersion: //p' "$1/deploy/helm/rollcall/Chart.yaml"; }
 
 scripts/mini-cluster.sh up "$state" "$tools:${helm%/*}"
-scripts/mini-cluster.sh image "$state" "$program" "$(sed -n 's/^appVersion: //p' deploy/helm/rollcall/Chart.yaml)"
-scripts/mini-cluster.sh image "$state" "$former_program" former
-scripts/mini-cluster.sh run "$state" env FORMER_CHART="$dir/deploy/helm/rollcall" JAVA_APPLICATION="$java" \
+scripts/mini-cluster.sh image "$state" "$program" "$(version_in .)"
+scripts/mini-cluster.sh image "$state" "$former_program" "$(version_in "$dir")"
+scripts/mini-cluster.sh run "$state" env FORMER_RELEASE="$dir" JAVA_APPLICATION="$java" \
   "$python" -B cluster-tests/kubernetes/run.py "$@"

@@ -1,15 +1,16 @@
-"""Tests of what keeps users of the Helm chart from losing data. They need no root and start no node.
+"""Tests of what keeps users of the Helm chart from losing or exposing data. They need no root and start no node.
 
 scripts/test.sh deploy
 """
 
+import re
 import sys
 import time
 import tomllib
 from typing import Any
 
 from kubernetes_api import KubernetesApi
-from rendering import ROOT, Values, helm, objects
+from rendering import ROOT, Values, helm, helm_with_file, objects
 
 NAME = "registry-rollcall"
 DAY = 86400
@@ -48,6 +49,32 @@ def outcome(before: list[Any], values: Values, refusal: str | None) -> None:
         code, text = helm("template", values, *api.flags)
         api.shutdown()
     assert code == 0 if refusal is None else code != 0 and refusal in text, f"{values}, expected {refusal}: {text[:600]}"
+
+
+def needs_a_decision_on_logins() -> None:
+    empty_variable = 'extraEnv: [{name: ROLLCALL_AUTH, value: ""}]'
+    with KubernetesApi(running(3)) as api:
+        for values in ("", "settings: {log_format: json}", "extraEnvFrom: [{secretRef: {name: more}}]", empty_variable):
+            for flags in ((), api.flags):
+                code, text = helm_with_file("template", values, *flags)
+                assert code != 0 and all(part in text for part in ("settings.auth=on", "settings.auth=off", "`warn`")), text[:600]
+        api.shutdown()
+    for wrong in ("", "open", 1):
+        outcome([], {"settings": {"auth": wrong}}, "is none of on, warn and off")
+
+
+def takes_each_form_of_that_decision() -> None:
+    def in_file(values: str, *flags: str) -> list[str]:
+        code, text = helm_with_file("template", values, *flags)
+        assert code == 0, text
+        return re.findall(r"^ +auth = (.*)$", text, re.MULTILINE)
+
+    for mode in ("on", "warn", "off"):
+        for written in (mode, f'"{mode}"'):
+            assert in_file(f"settings: {{auth: {written}}}") == [f'"{mode}"'], written
+        assert in_file("", f"--set=settings.auth={mode}") == [f'"{mode}"'], mode
+    assert in_file('extraEnv: [{name: ROLLCALL_AUTH, value: "on"}]') == []
+    assert in_file("{existingSecret: own, secretSettings: [auth]}") == []
 
 
 def takes_only_safe_steps() -> None:
@@ -197,6 +224,8 @@ def names_nodes_by_their_pods() -> None:
 
 def main() -> int:
     tests = [
+        needs_a_decision_on_logins,
+        takes_each_form_of_that_decision,
         takes_only_safe_steps,
         waits_until_the_nodes_have_the_last_list,
         scales_only_while_the_nodes_that_stay_are_ready,

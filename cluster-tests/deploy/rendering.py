@@ -14,9 +14,14 @@ Values = dict[str, Any]
 
 
 def helm(command: str, values: Values, *flags: str) -> tuple[int, str]:
-    """Runs Helm with these values. Returns the exit code and the output."""
+    """Runs Helm with these values, for an open cluster unless they have `settings.auth`. Returns the exit code and the output."""
+    return helm_with_file(command, yaml.safe_dump(values | {"settings": {"auth": "off"} | values.get("settings", {})}), *flags)
+
+
+def helm_with_file(command: str, values: str, *flags: str) -> tuple[int, str]:
+    """Runs Helm with just this text as its values file."""
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
-        yaml.safe_dump(values, file)
+        file.write(values)
         file.flush()
         names = ["registry"] if command == "template" else []
         arguments = [os.environ["HELM"], command, *names, str(CHART), "--namespace", "apps", "--values", file.name, *flags]

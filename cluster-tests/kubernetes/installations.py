@@ -6,27 +6,74 @@ import secrets
 import ssl
 import tempfile
 import threading
+import urllib.error
+from pathlib import Path
 
 from calls import CommandFailed, fetch, run, until
-from release import ROOT, Release
+from release import FORMER_ROOT, ROOT, Release
 
 # The address of the machine, as pods reach it.
 NODE_IP = "10.244.0.1"
 CONFIGURATION = {"dataId": "kept", "group": "DEFAULT_GROUP", "content": "kept"}
 
 
-def publish(release: Release) -> None:
-    until("a write is acknowledged", lambda: fetch(f"http://{release.service()}/nacos/v1/cs/configs", CONFIGURATION) == "true")
+def publish(release: Release, token: str = "") -> None:
+    url = f"http://{release.service()}/nacos/v1/cs/configs"
+    until("a write is acknowledged", lambda: fetch(url, CONFIGURATION, token) == "true")
+
+
+def read(node: str) -> str:
+    return fetch(f"http://{node}/nacos/v1/cs/configs?dataId=kept&group=DEFAULT_GROUP")
+
+
+def create_secret(release: Release, *literals: str) -> None:
+    literals += tuple(f"{key}={secrets.token_hex(32)}" for key in ("cluster-secret", "operator-token"))
+    release.kubectl("create", "secret", "generic", "rollcall", *(f"--from-literal={literal}" for literal in literals))
+
+
+def apply_manifest(release: Release, root: Path) -> None:
+    text = (root / "deploy/kubernetes/rollcall.yaml").read_text()
+    text = text.replace("namespace: rollcall", f"namespace: {release.namespace}")
+    text = text.replace(".rollcall.svc", f".{release.namespace}.svc")
+    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+        file.write(text)
+        file.flush()
+        run("kubectl", "apply", "-f", file.name)
 
 
 def plain_manifest() -> None:
-    """Follows the head of the file."""
+    """Follows the head of the file, which gives a cluster with logins."""
     release = Release("rollcall")
-    literals = [f"--from-literal={key}={secrets.token_hex(32)}" for key in ("cluster-secret", "operator-token")]
-    release.kubectl("create", "secret", "generic", "rollcall", *literals)
-    run("kubectl", "apply", "-f", str(ROOT / "deploy/kubernetes/rollcall.yaml"))
+    create_secret(release, "auth=on")
+    apply_manifest(release, ROOT)
+    release.wait_until_well(3)
+    publish(release, release.secrets()["operator-token"])
+    try:
+        read(release.ready_nodes()[0])
+    except urllib.error.HTTPError as error:
+        assert error.code == 403, error
+    else:
+        raise AssertionError("a caller without a login has read a configuration")
+    release.kubectl("delete", "statefulset", "rollcall")
+
+
+def upgrade_of_the_plain_manifest() -> None:
+    """The Secret of an open cluster of 0.8.0 lacks the key `auth`. The update halts at the first pod until the key is there."""
+    release = Release("manifest-upgrade")
+    create_secret(release)
+    apply_manifest(release, FORMER_ROOT)
     release.wait_until_well(3)
     publish(release)
+    former = release.images()
+    staying = release.ready_nodes()[:2]
+    apply_manifest(release, ROOT)
+    until("the first pod lacks the key", lambda: "couldn't find key auth in Secret" in json.dumps(release.pods()))
+    assert release.ready_nodes() == staying, "another pod was stopped"
+    publish(release)
+    release.kubectl("patch", "secret", "rollcall", "-p", '{"stringData": {"auth": "off"}}')
+    release.wait_until_well(3)
+    assert not set(former) & set(release.images()), "a pod has the former image"
+    assert [read(node) for node in release.ready_nodes()] == ["kept"] * 3
     release.kubectl("delete", "statefulset", "rollcall")
 
 
@@ -47,7 +94,7 @@ def reinstall() -> None:
     release.apply("replicaCount=1")
     release.wait_until_well(1)
     assert release.secrets() == before, "the new installation has other secrets"
-    assert fetch(f"http://{release.ready_nodes()[0]}/nacos/v1/cs/configs?dataId=kept&group=DEFAULT_GROUP") == "kept"
+    assert read(release.ready_nodes()[0]) == "kept"
     release.helm("uninstall", "rollcall")
 
 

@@ -11,7 +11,8 @@ from calls import fetch, note, run, until
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = str(ROOT / "deploy/helm/rollcall")
-FORMER_CHART = os.environ["FORMER_CHART"]
+# Has the folder `deploy` of the release 0.8.0.
+FORMER_ROOT = Path(os.environ["FORMER_RELEASE"])
 # Where `kubectl proxy` serves the API. Polling with kubectl itself would take a core.
 API_PORT = 8001
 # All installations must fit on two cores. Everything else has the default of the chart.
@@ -31,9 +32,14 @@ class Release:
         note(f"{self.namespace}: helm {' '.join(arguments).replace(CHART, 'CHART')}")
         return run("helm", "--namespace", self.namespace, *arguments)
 
-    def apply(self, *values: str, chart: str = CHART) -> None:
-        """Installs or upgrades, with these values in the place of all earlier ones."""
-        self.helm("upgrade", "--install", "rollcall", chart, *(f"--set={value}" for value in (SMALL_REQUEST, *values)))
+    def apply(self, *values: str) -> None:
+        """Installs or upgrades an open cluster, with these values in the place of all earlier ones."""
+        flags = (f"--set={value}" for value in (SMALL_REQUEST, "settings.auth=off", *values))
+        self.helm("upgrade", "--install", "rollcall", CHART, *flags)
+
+    def install_former(self) -> None:
+        """Installs 0.8.0 with its default, which is an open cluster without the setting `auth`."""
+        self.helm("install", "rollcall", str(FORMER_ROOT / "deploy/helm/rollcall"), f"--set={SMALL_REQUEST}")
 
     def get(self, path: str, api: str = "api/v1") -> Any:
         return json.loads(fetch(f"http://127.0.0.1:{API_PORT}/{api}/namespaces/{self.namespace}/{path}"))
@@ -46,6 +52,9 @@ class Release:
 
     def pods(self) -> list[Any]:
         return list(self.get("pods?labelSelector=app.kubernetes.io/name=rollcall")["items"])
+
+    def images(self) -> list[str]:
+        return [pod["spec"]["containers"][0]["image"] for pod in self.pods()]
 
     def ready_nodes(self) -> list[str]:
         """The addresses of the pods that are ready, and not told to stop."""

@@ -20,7 +20,7 @@ import pod_logs
 import scaling
 from calls import fetch, note, until
 from load import Counts, Load
-from release import API_PORT, FORMER_CHART, Release
+from release import API_PORT, Release
 
 LOGS = Path("/var/log/steps")
 # For each deletion of all pods, those whose names keep their old answers.
@@ -40,7 +40,7 @@ class Step:
 
 SERIES = [
     [
-        Step("upgrade", "`helm upgrade` from `9b1b697`", [faults.upgrade], is_former=True),
+        Step("upgrade", "`helm upgrade` from 0.8.0", [faults.upgrade_without_auth, faults.upgrade], is_former=True),
         Step("restart", "rollout restart", [faults.restart]),
     ],
     [
@@ -54,6 +54,7 @@ SERIES = [
 ]
 INSTALLATIONS = {
     "manifest": installations.plain_manifest,
+    "manifest-upgrade": installations.upgrade_of_the_plain_manifest,
     "reinstall": installations.reinstall,
     "webhooks": installations.webhooks,
 }
@@ -101,7 +102,7 @@ def run_series(steps: list[Step]) -> None:
     first = steps[0]
     release = Release(first.name)
     if first.is_former:
-        release.apply("image.tag=former", chart=FORMER_CHART)
+        release.install_former()
     else:
         release.apply(f"replicaCount={first.nodes}")
     release.wait_until_well(first.nodes)

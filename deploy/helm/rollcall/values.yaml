@@ -15,11 +15,12 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Further settings of the nodes, by the keys of docs/reference/settings.md. A change restarts the nodes one after the other.
+# Settings of the nodes, by the keys of docs/reference/settings.md. A change restarts the nodes one after the other.
+# `auth` is required, here or as ROLLCALL_AUTH in `extraEnv`. With "off", whoever reaches the nodes may read and change everything.
 #   settings:
+#     auth: "on"
 #     log_format: json
-#     expiry_brake: 50
-# For logins set `auth: "on"`, and create the first administrator (docs/operate/users.md):
+# With logins, create the first administrator (docs/operate/users.md):
 #   kubectl exec -i POD -- rollcall users add nacos --roles ROLE_ADMIN --password-file -
 settings: {}
 

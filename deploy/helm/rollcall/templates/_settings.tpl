@@ -25,9 +25,34 @@
 {{/* The secret settings that nodes read from files. */}}
 {{- define "rollcall.secretFiles" }}admin_password token_keys encryption_keys ldap_bind_password oidc_client_secret oidc_device_client_secret{{ end }}
 
+{{/*
+Fails unless the operator has decided whether clients must log in. A default of "on" would lock the applications of an open cluster
+out, because tools such as Argo CD render an upgrade like an installation.
+*/}}
+{{- define "rollcall.checkAuth" -}}
+{{- $isVariable := has "auth" .Values.secretSettings }}
+{{- range .Values.extraEnv }}{{ if and (eq .name "ROLLCALL_AUTH") (or .value .valueFrom) }}{{ $isVariable = true }}{{ end }}{{ end }}
+{{- if hasKey .Values.settings "auth" }}
+{{- /* YAML reads on and off without quotes as booleans. */}}
+{{- $auth := toString .Values.settings.auth }}
+{{- $auth = get (dict "true" "on" "false" "off") $auth | default $auth }}
+{{- if not (has $auth (list "on" "warn" "off")) }}{{ fail (printf "settings.auth: %q is none of on, warn and off" $auth) }}{{ end }}
+{{- $_ := set .Values.settings "auth" $auth }}
+{{- else if not $isVariable }}
+{{- fail (join "\n" (list
+  "settings.auth: is not set. Decide whether clients must log in, and add one of these to your other values:"
+  "  --set settings.auth=on     clients must log in"
+  "  --set settings.auth=off    whoever reaches the nodes may read and change everything"
+  "For a cluster that has run without logins, `off` keeps today's behaviour. `on` would lock its applications out, so go through `warn` first (docs/operate/users.md)."
+  "The chart cannot see a ROLLCALL_AUTH in extraEnvFrom: repeat its value here."
+)) }}
+{{- end }}
+{{- end }}
+
 {{/* The settings file of the nodes. */}}
 {{- define "rollcall.settings" -}}
 {{- include "rollcall.normaliseSettings" . -}}
+{{- include "rollcall.checkAuth" . -}}
 {{- $own := dict
   "member_file" "/etc/rollcall/members"
   "cluster_secret_file" (print "/etc/rollcall/" (first .Values.clusterSecretKeys))
