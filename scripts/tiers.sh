@@ -298,12 +298,19 @@ in_docker() {
   step scripts/docker-engine.sh "$1" "$2" "$python" cluster-tests/deploy/run.py "${@:3}"
 }
 
+# For upgrades of the package and the image from 0.8.0.
+with_previous_program() {
+  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 266a2817)}
+  export CLUSTER_TESTS_PREVIOUS_PROGRAM
+}
+
 # test_package PROGRAM: installs the Debian package with this program in a container with systemd
 test_package() {
   local system
   system=$(debian_system)
   needs systemd-nspawn systemd-container
   needs ip iproute2
+  with_previous_program
   python3 cluster-tests/deploy/package.py "$system" "$1"
 }
 
@@ -327,7 +334,8 @@ tier_deploy() {
   step unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
   ignored_tests --test native -- dns::resolvers:: dns::member_names:: dns::instance_names:: sites::host_names::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
-  RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests recreation
+  with_previous_program
+  RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - upgrades compose image release manifests recreation
   step scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"
   step test_package "$ROLLCALL_BIN"
 }

@@ -36,7 +36,7 @@ def all_programs_are_for_arm64(root, description):
 
 def its_node_passes_its_health_check(root, description):
     config = description["config"]
-    variables = dict(variable.split("=", 1) for variable in config["Env"]) | {"MODE": "standalone"}
+    variables = dict(variable.split("=", 1) for variable in config["Env"]) | {"MODE": "standalone", "ROLLCALL_AUTH": "off"}
     inside = [shutil.which("chroot"), f"--userspec={config['User']}", root, "/qemu"]
     check = [*inside, *config["Healthcheck"]["Test"][1:]]
     node = subprocess.Popen([*inside, *config["Entrypoint"]], env=variables)

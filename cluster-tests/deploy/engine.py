@@ -13,6 +13,8 @@ import urllib.request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Seconds in which containers must have started, on a busy machine.
 PATIENCE = 90
+# Options of `docker run`.
+OPEN_SINGLE_NODE = ("-e", "MODE=standalone", "-e", "ROLLCALL_AUTH=off")
 
 
 class Place:
@@ -47,7 +49,7 @@ def compose(*arguments, files=("docker-compose.yml",), check=True, environment=N
         command = ["docker-compose", "-p", Place.project, "--project-directory", str((ROOT / files[0]).parent)]
         for number, file in enumerate(files):
             copy = pathlib.Path(scratch, f"{number}.yml")
-            copy.write_text(re.sub(r'"(\d+:\d+)"', rf'"{Place.host}:\1"', (ROOT / file).read_text()))
+            copy.write_text(re.sub(r'"(?:127\.0\.0\.1:)?(\d+:\d+)"', rf'"{Place.host}:\1"', (ROOT / file).read_text()))
             command += ["-f", str(copy)]
         return run(*command, *arguments, check=check, environment=environment)
 
@@ -80,7 +82,7 @@ def get(port, path, method="GET"):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
         with opener.open(request, timeout=5) as answer:
-            return answer.status, answer.read().decode()
+            return answer.status, answer.read().decode(errors="replace")
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
     except OSError:

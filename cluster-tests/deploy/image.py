@@ -2,7 +2,7 @@
 
 import subprocess
 
-from engine import Place, get, inspect, is_ready, run, start, until
+from engine import OPEN_SINGLE_NODE, Place, get, inspect, is_ready, run, start, until
 
 # Largest compressed size of the image, in bytes. The tools for health checks take 11 MB of it.
 SIZE_LIMIT = 37 << 20
@@ -42,12 +42,13 @@ def tells_docker_how_to_treat_it(image="rollcall"):
     assert set(config["ExposedPorts"]) == {"8848/tcp", "9848/tcp", "9849/tcp", "8080/tcp"}, config["ExposedPorts"]
     assert list(config["Volumes"]) == ["/home/nacos/data"], config["Volumes"]
     assert config["User"] == "10001:0", config["User"]
+    assert not [variable for variable in config["Env"] if "AUTH" in variable], "the image decides on logins"
     assert config["StopSignal"] == "SIGTERM", config["StopSignal"]
 
     assert f"rollcall {labels['version']} " in run("docker", "run", "--rm", image, "--version"), labels
 
     name = f"healthy-{Place.project}"
-    start(name, "--read-only", "--user", "20002:0", "-e", "MODE=standalone", "-p", f"{Place.host}:8848:8848", image)
+    start(name, "--read-only", "--user", "20002:0", *OPEN_SINGLE_NODE, "-p", f"{Place.host}:8848:8848", image)
     until("Docker calls the container healthy", lambda: inspect(name, ".State.Health.Status") == "healthy")
     assert is_ready(8848)
     assert get(8848, "/nacos/actuator/health")[0] == 200

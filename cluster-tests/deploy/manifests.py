@@ -1,4 +1,4 @@
-"""Starts compose files in the style of those that people have for Nacos, with the image changed, and a volume in place of a database.
+"""Starts compose files like those that people have for Nacos, with our image, a decision on logins, and a volume for a database.
 
 The first line of each file in `manifests/` says what must happen: `# serves`, `# login` if it serves only after a login,
 or `# ends: TEXT` for a text in the one line in which the program says why it ends. Further lines may be:
@@ -6,6 +6,8 @@ or `# ends: TEXT` for a text in the one line in which the program says why it en
     # port: 8988                                   the main port on this machine, if it is not 8848
     # logs: TEXT                                   a text in the log
     # probe: 8080/v3/console/health/readiness      another path that answers 200
+    # closed: 8848/nacos/v1/cs/configs?export=true a path that answers 403
+    # exits: 64                                    the exit code, after `ends`
 
 The examples in `deploy/compose/` must serve.
 """
@@ -15,7 +17,7 @@ import json
 import pathlib
 import re
 
-from engine import ROOT, compose, get, has_namespace, inspect, is_ready, keep_namespace, listed, reasons, run, until
+from engine import ROOT, Place, compose, get, has_namespace, inspect, is_ready, keep_namespace, listed, reasons, run, until
 
 ALL = sorted((pathlib.Path(__file__).parent / "manifests").glob("*.yml")) + sorted(ROOT.glob("deploy/compose/*.yml"))
 BY_DNS = pathlib.Path(__file__).parent / "members-by-dns.yml"
@@ -45,9 +47,23 @@ def behaves(path):
             assert inspect(container, ".State.ExitCode") not in (0, 101)
         elif fact == "logs":
             eventually(f"{path.name} logs {text!r}", lambda: text in logs())
-        elif fact == "probe":
+        elif fact == "exits":
+            assert inspect(container, ".State.ExitCode") == int(text)
+        elif fact in ("probe", "closed"):
             probe = text.partition("/")
-            assert get(int(probe[0]), f"/{probe[2]}")[0] == 200, text
+            status, answer = get(int(probe[0]), f"/{probe[2]}")
+            assert status == {"probe": 200, "closed": 403}[fact], f"{text}: {status} {answer[:200]}"
+
+
+def examples_publish_only_on_loopback():
+    """Creates the containers from the files as they are, and does not start them."""
+    for path in [ROOT / "docker-compose.yml", *ROOT.glob("deploy/compose/*.yml")]:
+        project = functools.partial(run, "docker-compose", "-p", Place.project, "-f", str(path))
+        project("up", "--no-start", "--no-build")
+        ports = [inspect(container, ".HostConfig.PortBindings") or {} for container in project("ps", "-q").split()]
+        hosts = {binding["HostIp"] for port in ports for bindings in port.values() for binding in bindings}
+        assert hosts == {"127.0.0.1"}, f"{path.name} publishes at {hosts}"
+        project("down", "--volumes")
 
 
 def serves_after_login(port, setup_secret):

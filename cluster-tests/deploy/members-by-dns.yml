@@ -3,6 +3,7 @@ version: "3"
 x-env: &env
   ROLLCALL_MEMBER_DNS: registry
   ROLLCALL_EXPECTED_MEMBERS: 3
+  NACOS_AUTH_ENABLE: "false"
   NACOS_AUTH_IDENTITY_VALUE: 7c61a5f0e2b94d0b8f5c9d3aa1c2e4f6
 services:
   nacos1:

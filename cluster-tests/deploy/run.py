@@ -2,7 +2,7 @@
 
     scripts/test.sh deploy
 
-The arguments name groups of tests: build, compose, image, manifests, recreation, release.
+The arguments name groups of tests: build, compose, image, manifests, recreation, release, upgrades.
 """
 
 import concurrent.futures
@@ -16,6 +16,7 @@ import image
 import manifests
 import recreation
 import release
+import upgrades
 import volumes
 from engine import Place, clean, compose, run
 
@@ -29,6 +30,7 @@ def of_build():
 
 def of_compose():
     yield "the cluster survives its containers", cluster.survives_its_containers
+    yield "the compose files publish their ports only on loopback", manifests.examples_publish_only_on_loopback
 
 
 def of_image():
@@ -58,6 +60,12 @@ def of_release():
     yield "the image of a release is small, and runs three nodes", release.image_runs_three_nodes
 
 
+def of_upgrades():
+    upgrades.build_former_image()
+    yield "a cluster of 0.8.0 with logins gets its first secret node by node", upgrades.cluster_with_logins_gets_its_first_secret
+    yield "an open cluster of 0.8.0 is upgraded only with its line", upgrades.open_cluster_needs_the_line
+
+
 def tests():
     """Names the tests of the wanted groups, the longest ones of each first."""
     groups = {
@@ -67,6 +75,7 @@ def tests():
         "manifests": of_manifests,
         "recreation": of_recreation,
         "release": of_release,
+        "upgrades": of_upgrades,
     }
     for group in sys.argv[1:]:
         yield from groups[group]()

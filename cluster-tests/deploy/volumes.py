@@ -1,6 +1,6 @@
 """Volumes that a node cannot use: it says what to do, ends, and leaves the data alone however often it starts."""
 
-from engine import Place, has_namespace, inspect, is_ready, keep_namespace, reasons, run, start, until
+from engine import OPEN_SINGLE_NODE, Place, has_namespace, inspect, is_ready, keep_namespace, reasons, run, start, until
 
 DATA = "/home/nacos/data"
 USER = 10001
@@ -20,7 +20,7 @@ def fill(name):
 
 def start_node(mount, *options):
     run("docker", "rm", "-f", "node", check=False)
-    start("node", "-e", "MODE=standalone", "-p", f"{Place.host}:8848:8848", "-v", mount, *options, "rollcall")
+    start("node", *OPEN_SINGLE_NODE, "-p", f"{Place.host}:8848:8848", "-v", mount, *options, "rollcall")
 
 
 def logs():

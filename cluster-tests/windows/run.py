@@ -148,11 +148,12 @@ class Archive(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(content(by.name), TEXT)
 
     async def test_a_second_node_gets_neither_the_port_nor_the_data(self):
-        self.spawn("--bind", "192.0.2.1")
+        self.spawn("--bind", "192.0.2.1", "--auth", "off")
         await eventually(lambda: get(READINESS, host="192.0.2.1"))
-        self.assertRegex(self.rollcall("--bind", "192.0.2.1", "--data-dir", "other", succeeds=False), "8848.*in use")
+        second = "--auth", "off", "--bind"
+        self.assertRegex(self.rollcall(*second, "192.0.2.1", "--data-dir", "other", succeeds=False), "8848.*in use")
         # Outside loopback, the names of the files have only the port.
-        self.assertRegex(self.rollcall("--bind", "192.0.2.2", succeeds=False), "another process")
+        self.assertRegex(self.rollcall(*second, "192.0.2.2", succeeds=False), "another process")
         self.rollcall("config", "put", "a.yaml", "-", "--node", "192.0.2.1:8848", text=TEXT)
 
     async def test_status_counts_an_instance_and_why_explains_its_end(self):

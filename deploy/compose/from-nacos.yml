@@ -13,7 +13,9 @@ x-nacos: &nacos
     PREFER_HOST_MODE: hostname
     NACOS_SERVERS: nacos1:8848 nacos2:8848 nacos3:8848
     EMBEDDED_STORAGE: embedded
-    NACOS_AUTH_ENABLE: "false"
+    # Overrides NACOS_AUTH_ENABLE. Nobody needs a login, so the ports are published only to this machine. Before you remove
+    # `127.0.0.1:` from them, set "on", and give all nodes the same ROLLCALL_CLUSTER_SECRET.
+    ROLLCALL_AUTH: "off"
     JVM_XMS: 512m
     JVM_XMX: 512m
   healthcheck:
@@ -25,17 +27,17 @@ services:
   nacos1:
     <<: *nacos
     hostname: nacos1
-    ports: ["8848:8848", "9848:9848"]
+    ports: ["127.0.0.1:8848:8848", "127.0.0.1:9848:9848"]
     volumes: ["data1:/home/nacos/data"]
   nacos2:
     <<: *nacos
     hostname: nacos2
-    ports: ["8858:8848", "9858:9848"]
+    ports: ["127.0.0.1:8858:8848", "127.0.0.1:9858:9848"]
     volumes: ["data2:/home/nacos/data"]
   nacos3:
     <<: *nacos
     hostname: nacos3
-    ports: ["8868:8848", "9868:9848"]
+    ports: ["127.0.0.1:8868:8848", "127.0.0.1:9868:9848"]
     volumes: ["data3:/home/nacos/data"]
 
 volumes:

@@ -3,6 +3,7 @@ version: "3"
 x-env: &env
   PREFER_HOST_MODE: ip
   NACOS_SERVERS: 172.29.238.10:8848 172.29.238.11:8848
+  NACOS_AUTH_ENABLE: "false"
   NACOS_AUTH_IDENTITY_KEY: serverIdentity
   NACOS_AUTH_IDENTITY_VALUE: 7c61a5f0e2b94d0b8f5c9d3aa1c2e4f6
 services:

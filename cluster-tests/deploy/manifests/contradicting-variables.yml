@@ -4,6 +4,7 @@ services:
   nacos:
     image: rollcall
     environment:
+      NACOS_AUTH_ENABLE: "false"
       MODE: standalone
       NACOS_SERVERS: nacos1:8848 nacos2:8848
     ports: ["8848:8848"]

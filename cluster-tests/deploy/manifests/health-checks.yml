@@ -1,11 +1,13 @@
 # serves
 # logs: the dependent service has started
-# logs: Set NACOS_AUTH_CONSOLE_ENABLE
+# probe: 8848/nacos/v3/admin/cs/config/list?pageNo=1&pageSize=10
+# probe: 8848/nacos/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=10
 services:
   nacos:
     image: rollcall
     environment:
       MODE: standalone
+      ROLLCALL_AUTH: "off"
       NACOS_AUTH_TOKEN: VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkwMTIzNDU2Nzg=
     ports: ["8848:8848"]
     healthcheck:
@@ -16,6 +18,7 @@ services:
     image: rollcall
     environment:
       MODE: standalone
+      ROLLCALL_AUTH: "off"
     healthcheck:
       test:
         - CMD-SHELL

@@ -6,6 +6,7 @@ services:
     image: rollcall
     network_mode: host
     environment:
+      NACOS_AUTH_ENABLE: "false"
       MODE: standalone
       NACOS_APPLICATION_PORT: 8988
       NACOS_CONSOLE_PORT: 8980

@@ -5,6 +5,7 @@ services:
     image: rollcall
     environment:
       - MODE=standalone
+      - NACOS_AUTH_ENABLE=false
       - NACOS_SERVER_PORT=8848
       - MYSQL_MASTER_SERVICE_HOST=mysql-master
       - MYSQL_MASTER_SERVICE_DB_NAME=nacos

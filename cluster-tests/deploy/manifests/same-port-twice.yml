@@ -4,6 +4,7 @@ services:
   nacos:
     image: rollcall
     environment:
+      NACOS_AUTH_ENABLE: "false"
       MODE: standalone
       NACOS_CONSOLE_PORT: 8848
     ports: ["8848:8848"]

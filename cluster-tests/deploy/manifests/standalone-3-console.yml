@@ -1,6 +1,7 @@
 # serves
 # probe: 8080/v3/console/health/readiness
 # probe: 8080/v3/console/health/liveness
+# closed: 8080/v3/console/core/namespace/list
 # logs: +08:00
 version: "3.8"
 services:
@@ -8,6 +9,9 @@ services:
     image: rollcall
     environment:
       - MODE=standalone
+      - NACOS_AUTH_ENABLE=false
+      - NACOS_AUTH_ADMIN_ENABLE=true
+      - NACOS_AUTH_CONSOLE_ENABLE=true
       - NACOS_DEPLOYMENT_TYPE=merged
       - NACOS_AUTH_TOKEN=VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkwMTIzNDU2Nzg=
       - NACOS_AUTH_IDENTITY_KEY=nacos

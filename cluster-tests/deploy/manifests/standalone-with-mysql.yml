@@ -6,6 +6,7 @@ services:
     environment:
       - PREFER_HOST_MODE=hostname
       - MODE=standalone
+      - NACOS_AUTH_ENABLE=false
       - SPRING_DATASOURCE_PLATFORM=mysql
       - MYSQL_SERVICE_HOST=mysql
       - MYSQL_SERVICE_DB_NAME=nacos_devtest
