@@ -1,7 +1,7 @@
 """Starts compose files like those that people have for Nacos, with our image, a decision on logins, and a volume for a database.
 
 The first line of each file in `manifests/` says what must happen: `# serves`, `# login` if it serves only after a login,
-or `# ends: TEXT` for a text in the one line in which the program says why it ends. Further lines may be:
+or `# ends: TEXT` for a text in the one message in which the program says why it ends. Further lines may be:
 
     # port: 8988                                   the main port on this machine, if it is not 8848
     # logs: TEXT                                   a text in the log
@@ -42,8 +42,9 @@ def behaves(path):
         elif fact == "ends":
             container = compose("ps", "-q", files=[path]).split()[0]
             eventually(f"{path.name} ends", lambda: inspect(container, ".State.Status") == "exited")
-            said = reasons(run("docker", "logs", container))
-            assert len(said) == 1 and text in said[0], f"want one line with {text!r}, found {said}"
+            log = run("docker", "logs", container)
+            said = reasons(log)
+            assert len(said) == 1 and text in log[log.index(said[0]) :], f"want one reason with {text!r}, found {log[-2000:]}"
             assert inspect(container, ".State.ExitCode") not in (0, 101)
         elif fact == "logs":
             eventually(f"{path.name} logs {text!r}", lambda: text in logs())

@@ -79,10 +79,11 @@ def open_cluster_needs_the_line():
 
 
 def cluster_with_logins_gets_its_first_secret():
-    trust, secret = {"ROLLCALL_TRUST_LISTED_MEMBERS": "true"}, {"ROLLCALL_CLUSTER_SECRET": secrets.token_hex(32)}
+    trust, secret = {"ROLLCALL_TRUST_LISTED_MEMBERS": "true"}, secrets.token_hex(32)
+    first, second = "ROLLCALL_CLUSTER_SECRET", "ROLLCALL_SECOND_CLUSTER_SECRET"
     nodes = Nodes(LOGINS)
     nodes.first_one_refuses(LOGINS, "cluster_secret", "trust_listed_members")
-    for step in (trust, trust | secret, secret):
+    for step in (trust, trust | {second: secret}, trust | {first: secret, second: "no-secret"}, {first: secret}):
         nodes.restart(LOGINS | step)
 
     # An empty node without logins takes the place of a member. Without the secret, it would get the store.
