@@ -340,6 +340,10 @@ def upgrades_an_open_cluster_of_0_8_0_only_with_its_line(first):
             until("all are up and vote", lambda: all_vote(first))
             all_serve()
         assert not first.shows("members", r" 0\.8\.0 "), "a node has the former version"
+        for machine in machines:
+            machine.run("dpkg", "-i", FORMER)
+            until("all are up and vote on the way back", lambda: all_vote(first))
+            all_serve()
 
 
 def make_former_package(into):

@@ -90,7 +90,7 @@ def cluster_with_logins_gets_its_first_secret():
     project("rm", "--stop", "--force", "nacos3")
     run("docker", "volume", "rm", f"{Place.project}_data3")
     project("up", "-d", "nacos3", variables={"ROLLCALL_AUTH": "off"})
-    eventually("the empty node has stopped waiting", lambda: get(8868, "/nacos/v1/ns/instance/list?serviceName=a")[0] == 200)
+    eventually("the empty node has waited in vain", lambda: "still not ready after gate_limit" in project("logs", "nacos3"))
     nodes.serve([8848, 8858])
     status, text = get(8868, CONFIGURATION + nodes.written[0])
     assert status in (404, 503), f"{status} {text}"
