@@ -1,3 +1,4 @@
+# ends: an anonymous volume
 # ends: Mount a persistent volume at /home/nacos/data
 # exits: 64
 services:
