@@ -40,7 +40,7 @@ impl Difference {
     }
 }
 
-/// `listed` are the instances of Nacos, and `has_same_entries` tells whether a row has their further entries.
+/// `listed` are the instances of Nacos, and `has_same_entries` tells whether a row has their further entries, and need not be written anew.
 /// `hybrid` is the time of the hybrid clock. `is_gone` tells whether the list can be trusted to lack a row.
 pub(crate) fn compare(
     here: &BridgedRows,

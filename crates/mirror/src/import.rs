@@ -37,6 +37,8 @@ pub(crate) struct Import {
     is_asking: bool,
     /// True when a push has come since the last request. The response may then be older.
     is_overtaken: bool,
+    /// True when an open link was lost, and not all that Nacos lacks since then is found yet. Nacos may have restarted with older data.
+    is_interrupted: bool,
     read_at: Millis,
     /// The last list, and when it came.
     pub(crate) list: Option<(SortedList, Millis)>,
@@ -70,9 +72,11 @@ impl Import {
         self.is_owner && self.list.is_none() && self.refused.is_empty()
     }
 
-    pub(crate) fn lost(&mut self) {
+    /// `was_open` is false when only an attempt to connect has failed.
+    pub(crate) fn lost(&mut self, was_open: bool) {
         *self = Import {
             link: self.link,
+            is_interrupted: self.is_interrupted || was_open,
             ..Import::default()
         };
     }
@@ -84,6 +88,7 @@ impl Import {
             is_owner: self.is_owner,
             is_subscribed: self.is_subscribed,
             is_asking: self.is_asking,
+            is_interrupted: self.is_interrupted,
             ..Import::default()
         };
     }
@@ -174,10 +179,18 @@ impl Import {
             .filter(|link| is_unused || !links.serves(*link, Purpose::Import))
         {
             links.leave(link, service);
-            *self = Import::default();
+            *self = Import {
+                is_interrupted: self.is_interrupted,
+                ..Import::default()
+            };
         }
         if role.is_some() && self.link.is_none() {
             self.link = Some(links.join(Purpose::Import, service, 0));
+        }
+        // By then, the owner has found what the interruption has taken.
+        let opened = self.link.and_then(|link| links.get(link)?.opened);
+        if !self.is_owner && opened.is_some_and(|opened| now >= opened + WARM_UP + WARM_UP) {
+            self.is_interrupted = false;
         }
         self.is_owner = matches!(role, Some(Role::Owner | Role::Sole));
         if let Some(link) = self.link.filter(|_| !self.is_owner) {
@@ -247,10 +260,12 @@ impl Import {
             .reconcile_exported(&mut look, local.exportable, local.export, is_inspected);
         let wanted = self.tracking.reconcile_mirrored(&mut look);
         look.store_passed(registry, is_inspected && self.list.is_some(), turn);
+        let returned = std::mem::take(&mut self.tracking.returned);
         let mut removals = Removals {
             here,
             now,
             is_complete,
+            is_interrupted: self.is_interrupted,
             listed_before: std::mem::take(&mut self.listed_before),
             inspection: &mut self.inspection,
             tracking: &mut self.tracking,
@@ -262,7 +277,9 @@ impl Import {
         };
         let found = compare(
             here,
-            (&wanted, has_same_entries),
+            (&wanted, |row: &RowKey| {
+                has_same_entries(row) && !returned.contains(row)
+            }),
             list.is_protected,
             registry.clock().wall(turn.now),
             |row| removals.is_gone(row),
@@ -284,15 +301,22 @@ impl Import {
         }
         self.unequal = look.unequal;
         self.refused = found.refused;
-        if !found.unlisted.is_empty() && !is_complete {
+        self.plan_next_read(&found.unlisted, (!is_complete).then_some(warm_at), now);
+        self.note_missing(found.hidden, found.unlisted);
+        self.note_obstacles(now);
+        due
+    }
+
+    /// Follows up on the rows that are `unlisted` or refused. `warm_at` is `None` after a complete list.
+    fn plan_next_read(&mut self, unlisted: &[RowKey], warm_at: Option<Millis>, now: Millis) {
+        if let Some(warm_at) = warm_at.filter(|_| !unlisted.is_empty()) {
             self.read_at = self.read_at.min(warm_at);
         }
         if !self.refused.is_empty() {
             self.read_at = self.read_at.min(now + RETRY_BACKOFF);
         }
-        self.note_missing(found.hidden, found.unlisted);
-        self.note_obstacles(now);
-        due
+        let is_judged = |row| self.tracking.absences.contains_key(row);
+        self.is_interrupted &= !unlisted.iter().all(is_judged);
     }
 
     /// Adds the rows that only one side lists to the differences.
@@ -308,7 +332,7 @@ impl Import {
         self.disputed.clear();
         self.unequal.retain(|(row, _)| {
             let agreement = self.tracking.agreements.get(row);
-            if self.tracking.absences.get(row) == Some(&Absence::Held) {
+            if self.tracking.absences.get(row).is_some_and(|it| it.is_held()) {
                 return false;
             }
             if let Some((reason, _)) = agreement.and_then(|agreement| agreement.failure.as_ref()) {
@@ -324,7 +348,7 @@ impl Import {
 
     /// The number of instances that wait for an operator.
     pub(crate) fn n_held(&self) -> usize {
-        self.disputed.len() + self.tracking.absent(Absence::Held).count()
+        self.disputed.len() + self.tracking.held().count()
     }
 }
 
@@ -333,6 +357,7 @@ struct Removals<'a> {
     here: &'a BridgedRows,
     now: Millis,
     is_complete: bool,
+    is_interrupted: bool,
     listed_before: BTreeSet<RowKey>,
     inspection: &'a mut Inspection,
     tracking: &'a mut Tracking,
@@ -358,10 +383,10 @@ impl Removals<'_> {
             return (is_served && !is_passing) || self.inspection.confirms_absence(key);
         }
         if self.inspection.confirms_absence(key) {
-            let absence = if was_listed {
-                Absence::Uncounted
-            } else {
-                Absence::Held
+            let absence = match (was_listed, self.is_interrupted) {
+                (true, _) => Absence::Uncounted,
+                (false, true) => Absence::Held,
+                (false, false) => Absence::Unwitnessed,
             };
             self.tracking.absences.insert(key.clone(), absence);
         }

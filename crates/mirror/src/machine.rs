@@ -154,13 +154,14 @@ impl Machine {
             LinkEvent::Connected => self.links.connected(link, now),
             LinkEvent::Reset => self.links.retire(link),
             LinkEvent::Lost(reason) => {
+                let was_open = self.links.get(link).is_some_and(|link| link.opened.is_some());
                 for key in self.links.lost(link, reason, now) {
                     let Some(service) = self.services.get_mut(&key) else {
                         continue;
                     };
                     match service.export.copies.get_mut(&link) {
                         Some(copy) => *copy = ExportedCopy::default(),
-                        None => service.import.lost(),
+                        None => service.import.lost(was_open),
                     }
                     self.marked.extend([key]);
                 }
@@ -209,8 +210,22 @@ impl Machine {
 
     /// The persistent instances that Nacos has been seen to remove. They stay until [`Machine::decide_removals`].
     pub fn uncounted_removals(&self) -> Vec<(ServiceKey, RowKey)> {
+        self.absent(Absence::Uncounted)
+    }
+
+    /// Those that have gone while this member did not watch. They are held until [`Machine::decide_removals`].
+    pub fn unwitnessed_removals(&self) -> Vec<(ServiceKey, RowKey)> {
+        self.absent(Absence::Unwitnessed)
+    }
+
+    /// Those that wait for an operator.
+    pub fn held_removals(&self) -> Vec<(ServiceKey, RowKey)> {
+        self.absent(Absence::Held)
+    }
+
+    fn absent(&self, state: Absence) -> Vec<(ServiceKey, RowKey)> {
         let all = self.services.iter().flat_map(|(key, service)| {
-            let rows = service.import.tracking.absent(Absence::Uncounted);
+            let rows = service.import.tracking.absent(state);
             rows.map(|row| (key.clone(), row.clone()))
         });
         all.collect()
@@ -221,7 +236,11 @@ impl Machine {
     pub fn decide_removals(&mut self, removals: Vec<(ServiceKey, RowKey)>, are_allowed: bool) {
         for (key, row) in removals {
             let service = self.services.get_mut(&key);
-            if let Some(absence) = service.and_then(|it| it.import.tracking.absences.get_mut(&row)) {
+            let absence = service.and_then(|it| it.import.tracking.absences.get_mut(&row));
+            // An operator may have decided meanwhile.
+            if let Some(absence) =
+                absence.filter(|it| matches!(it, Absence::Uncounted | Absence::Unwitnessed))
+            {
                 *absence = if are_allowed {
                     Absence::Accepted
                 } else {
@@ -440,7 +459,7 @@ impl Machine {
             report.exported = list.exported.len();
             report.is_protected = list.is_protected;
             report.list_age_ms = Some(now.since(*at).0);
-            report.held = import.tracking.absent(Absence::Held).map(address).collect();
+            report.held = import.tracking.held().map(address).collect();
             report.disputed = import.disputed.iter().map(address).collect();
             let differences = import.unequal.iter().take(MAX_REFUSED);
             report.differences = differences

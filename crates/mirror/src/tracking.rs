@@ -1,8 +1,9 @@
 //! What the owner of a service remembers of its instances while one subscription lasts: on which values both sides have agreed,
 //! and what has become of persistent instances that Nacos lacks. Nacos can lose data only across a restart, which ends the
-//! subscription. So a change that this memory has not seen happen is never trusted with a persistent instance.
+//! subscription. So a change that this memory has not seen happen is not trusted with a persistent instance, and such a removal is
+//! judged with all others in the cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rollcall_core::registry::BridgedRows;
@@ -20,16 +21,26 @@ use crate::values::{Field, are_same, differing, with};
 pub(crate) enum Absence {
     /// Nacos has been seen to remove it. That is not counted yet.
     Uncounted,
+    /// It has gone while this member did not watch: before its start, or before it became the owner. It is held until it is judged.
+    Unwitnessed,
     /// It stays until Nacos has it again, or an operator decides.
     Held,
     /// It goes.
     Accepted,
 }
 
+impl Absence {
+    pub(crate) fn is_held(self) -> bool {
+        matches!(self, Absence::Unwitnessed | Absence::Held)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Tracking {
     pub(crate) agreements: BTreeMap<RowKey, Agreement>,
     pub(crate) absences: BTreeMap<RowKey, Absence>,
+    /// The rows that Nacos lists again since the last comparison. They are written anew, which ends their holds in the store.
+    pub(crate) returned: BTreeSet<RowKey>,
 }
 
 /// One look at the values of all instances of a service.
@@ -216,6 +227,7 @@ impl Tracking {
         {
             let known = here.mirrored.get(key).and_then(|row| row.instance.as_ref());
             let has_returned = self.absences.remove(key).is_some();
+            self.returned.extend(has_returned.then(|| key.clone()));
             let over = look.passed.get(key);
             let masked = over.map(|over| over.shown_by(listed)).unwrap_or_default();
             let unmasked = |it: &Arc<Instance>| over.map_or_else(|| it.clone(), |over| over.unmasked(it));
@@ -250,6 +262,14 @@ impl Tracking {
         self.absences
             .iter()
             .filter(move |(_, it)| **it == state)
+            .map(|(key, _)| key)
+    }
+
+    /// The rows that an operator can decide about.
+    pub(crate) fn held(&self) -> impl Iterator<Item = &RowKey> {
+        self.absences
+            .iter()
+            .filter(|(_, it)| it.is_held())
             .map(|(key, _)| key)
     }
 

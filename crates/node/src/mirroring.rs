@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rollcall_core::{Instance, Now, ServiceKey, limits};
 use rollcall_distro::codec::MIRROR_FORMAT;
-pub use rollcall_distro::{OwnershipView, Stage};
+pub use rollcall_distro::{DISK_SNAPSHOT_MAX_AGE, OwnershipView, Stage};
 use smol_str::SmolStr;
 
 use crate::context::NodeContext;

@@ -4,6 +4,8 @@ mod accidents;
 mod configurations;
 #[cfg(feature = "all")]
 mod cost;
+#[cfg(feature = "extended")]
+mod crashes;
 pub(crate) mod fake_nacos;
 #[cfg(feature = "full")]
 mod member_faults;

@@ -32,7 +32,7 @@ async fn bridged(n_nodes: usize) -> Result<(FakeNacos, Cluster)> {
 }
 
 /// Waits until the leader counts so many copies.
-async fn has_copies(cluster: &Cluster, n_copies: f64) {
+pub(super) async fn has_copies(cluster: &Cluster, n_copies: f64) {
     eventually("the copies", PATIENCE, || async {
         let mut sum = 0.0;
         for node in cluster.nodes() {
@@ -44,7 +44,7 @@ async fn has_copies(cluster: &Cluster, n_copies: f64) {
     .await;
 }
 
-async fn restart_all(cluster: &Cluster) {
+pub(super) async fn restart_all(cluster: &Cluster) {
     cluster.nodes().iter().for_each(Node::kill);
     cluster.nodes().iter().for_each(Node::start);
     cluster.ready().await;

@@ -79,10 +79,7 @@ async fn each_obstacle_has_its_error_and_changes_nothing() -> Result<()> {
     try_start(node, &[&both, "--no-wait"]).await?.ok()?;
     refuses(&[&FakeNacos::start().await?.url(0)], "Finish it first").await?;
 
-    assert_eq!(
-        rollcall(node, &["backup", "saved", "--with-hashes"]).await?.code,
-        0
-    );
+    assert_eq!(rollcall(node, &["backup", "saved"]).await?.code, 0);
     let mut texts = vec![node.log(), std::fs::read_to_string(node.dir().join("saved"))?];
     for path in ["audit", "bridge", "bridge/status"] {
         let text = Api::of(node).get(path).await?.to_string();

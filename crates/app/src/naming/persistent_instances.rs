@@ -206,6 +206,15 @@ pub fn service_of(key: &Key) -> ServiceKey {
 /// # Errors
 /// A newer version has written the instance.
 pub fn read(key: &Key, value: &[u8]) -> Result<(Instance, u64), postcard::Error> {
+    read_prefix(key, value).map(|(instance, time, _)| (instance, time))
+}
+
+/// Does the same as [`read`], and also returns the bytes behind the instance.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_prefix<'a>(key: &Key, value: &'a [u8]) -> Result<(Instance, u64, &'a [u8]), postcard::Error> {
+    let (stored, rest) = postcard::take_from_bytes(value)?;
     let StoredInstance::V1 {
         cluster,
         weight,
@@ -214,7 +223,7 @@ pub fn read(key: &Key, value: &[u8]) -> Result<(Instance, u64), postcard::Error>
         metadata,
         instance_id,
         time,
-    } = postcard::from_bytes(value)?;
+    } = stored;
     let instance = Instance {
         ip: key.ip.clone(),
         port: key.port,
@@ -226,7 +235,7 @@ pub fn read(key: &Key, value: &[u8]) -> Result<(Instance, u64), postcard::Error>
         instance_id,
         is_persistent: true,
     };
-    Ok((instance, time))
+    Ok((instance, time, rest))
 }
 
 /// The key of an instance in the store.

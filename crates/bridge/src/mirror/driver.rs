@@ -64,6 +64,7 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
         never = Box::pin(members::confirm_views(&app, &running)) => never,
         never = Box::pin(members::tell_awaited(&app)) => never,
         never = Box::pin(removals::judge_instances(&app, &running)) => never,
+        never = Box::pin(removals::judge_unwitnessed(&app, &running)) => never,
         never = Box::pin(stored_copies::release(&app)) => never,
         never = Box::pin(durable_copy::keep(&app)) => never,
         never = Box::pin(reach::probe(&app, &running)) => never,

@@ -13,9 +13,11 @@
 //! | `removals` | counts what Nacos removes |
 //! | `stored_copies` | lets imported persistent instances give way to their mirrors |
 //! | `durable_copy` | keeps the mirrored persistent instances in the store, and lists them again after an outage |
+//! | `copy_entry` | what that copy has for one address |
 //! | `ending` | what becomes of mirrored instances after a bridge, and which ones a backup has |
 
 mod admin_requests;
+mod copy_entry;
 mod driver;
 pub(crate) mod durable_copy;
 mod ending;

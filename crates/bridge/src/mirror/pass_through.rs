@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use rollcall_app::application::Application;
 use rollcall_app::naming::persistent_instances::key;
+use rollcall_consensus::StoreError;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::MirrorWrite;
 use rollcall_core::{Instance, RowKey, ServiceKey};
@@ -53,8 +54,12 @@ pub(crate) async fn register(
     }
     let shown = || {
         let mut rows = app.executor().node().registry().bridged_rows(service).mirrored;
-        let found = rows.remove(&instance.row_key())?.instance;
-        found.filter(|it| has_same_values(it, instance))
+        let found = rows.remove(&instance.row_key());
+        found.filter(|row| {
+            row.instance
+                .as_ref()
+                .is_some_and(|it| has_same_values(it, instance))
+        })
     };
     let coming_back = async {
         await_services(app, std::slice::from_ref(service)).await;
@@ -64,8 +69,8 @@ pub(crate) async fn register(
     };
     timeout_at(deadline, Box::pin(coming_back)).await.ok();
     let Some(shown) = shown() else { return Ok(false) };
-    durable_copy::write_now(app, key(service, &shown.ip, shown.port), Some(&shown)).await;
-    Ok(true)
+    let written = durable_copy::write_now(app, key(service, &instance.ip, instance.port), &shown).await;
+    written.map(|()| true).map_err(not_stored)
 }
 
 /// Deregisters at Nacos, and hides the mirrored instance. So it counts as no removal by Nacos, and the end of the bridge does not
@@ -80,16 +85,22 @@ pub(crate) async fn deregister(
     pass(app, &|node| node.deregister_persistent(service, &address)).await?;
     let registry = app.executor().node().registry();
     let mut rows = registry.bridged_rows(service).mirrored;
-    rows.retain(|_, row| {
-        row.instance
-            .as_ref()
-            .is_some_and(|it| it.is_persistent && it.ip == ip && it.port == port)
+    // A row without an instance is from an earlier deregistration, whose entry in the copy this one replaces.
+    rows.retain(|key, row| {
+        key.ip == ip && key.port == port && row.instance.as_ref().is_none_or(|it| it.is_persistent)
     });
+    let clusters = rows.keys().map(|key| key.cluster.clone()).collect();
+    let time = registry.clock().tick(app.executor().now());
+    rows.retain(|_, row| row.instance.is_some());
     let writes = rows.into_keys().map(MirrorWrite::Supersede).collect();
     app.executor()
         .with_node(|_, turn| registry.write_mirrored(service, writes, Cause::Deregistered, turn));
-    durable_copy::write_now(app, key(service, ip, port), None).await;
-    Ok(())
+    let written = durable_copy::remove_now(app, key(service, ip, port), clusters, time).await;
+    written.map_err(not_stored)
+}
+
+fn not_stored(error: StoreError) -> NodeError {
+    NodeError::NotStored(error.to_string())
 }
 
 /// Sets the health at Nacos. Returns false when no bridge runs, or Nacos checks the health itself.

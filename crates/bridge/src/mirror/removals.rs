@@ -1,16 +1,20 @@
 //! Counts what Nacos removes, over all namespaces and over time, and decides whether this cluster may follow.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::time::Duration;
 
 use rollcall_app::application::Application;
+use rollcall_app::naming::persistent_instances::key;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::bridge::{Command, Outcome};
 use rollcall_consensus::parts::bridge_marks::{Removals, Removed};
-use rollcall_core::Millis;
+use rollcall_core::{Millis, RowKey, ServiceKey};
+use rollcall_outbound::nacos::{NacosError, ServiceName};
 use tokio::time::{Instant, sleep};
 
 use crate::attached::Attached;
+use crate::mirror::durable_copy;
 use crate::mirror::state::Running;
 
 /// Time over which removals add up.
@@ -19,6 +23,8 @@ const WINDOW: Millis = Millis::secs(3_600);
 pub(crate) const QUIET: Duration = Duration::from_secs(2);
 /// Pause between two looks for removed instances.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Pause after Nacos or the store has failed to answer.
+const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 
 /// The removals that may be copied within [`WINDOW`], of `total` things: a quarter, but at most 10 or 1 %, and at least one.
 fn allowance(total: usize) -> usize {
@@ -83,26 +89,106 @@ pub(crate) async fn forget(app: &Application) -> Result<(), StoreError> {
 
 /// Judges the persistent instances that Nacos removes from the services of this member. They stay while the store cannot count.
 pub(super) async fn judge_instances(app: &Application, running: &Running) -> Infallible {
-    let mut gathering = Gathering::new();
+    let (mut gathering, mut noted) = (Gathering::new(), BTreeSet::new());
     loop {
         sleep(POLL_INTERVAL).await;
         let removals = running.machine.lock().uncounted_removals();
-        let total = if removals.is_empty() { 0 } else { n_persistent(app) };
+        let total = if removals.is_empty() {
+            0
+        } else {
+            n_rows(&persistent_rows(app))
+        };
         if gathering.is_complete(&removals, total) {
             match count(app, Removed::Instances, removals.len(), total).await {
                 Ok(are_allowed) => running.machine.lock().decide_removals(removals, are_allowed),
                 Err(_) => app.mirror().n_failures.add(),
             }
         }
+        // The next owner must not judge these again.
+        let held = BTreeSet::from_iter(running.machine.lock().held_removals());
+        let unnoted = Vec::from_iter(held.difference(&noted).cloned());
+        match durable_copy::hold(app, &unnoted).await {
+            Ok(()) => noted = held,
+            Err(_) => app.mirror().n_failures.add(),
+        }
     }
 }
 
-fn n_persistent(app: &Application) -> usize {
+/// Judges the persistent instances that Nacos has lost while no member watched: in an outage, or between two owners.
+pub(super) async fn judge_unwitnessed(app: &Application, running: &Running) -> Infallible {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let removals = running.machine.lock().unwitnessed_removals();
+        if !removals.is_empty() && decide_unwitnessed(app, running, removals).await.is_none() {
+            app.mirror().n_failures.add();
+            sleep(RETRY_BACKOFF).await;
+        }
+    }
+}
+
+/// Nacos may have lost its data meanwhile. Each owner sees only its share of that, which may fit the allowance. So this compares
+/// the instances of all owners. `None` when Nacos or the store has failed.
+async fn decide_unwitnessed(
+    app: &Application,
+    running: &Running,
+    removals: Vec<(ServiceKey, RowKey)>,
+) -> Option<()> {
+    let held = durable_copy::held(app).await.ok()?;
+    let (held, new): (Vec<_>, Vec<_>) = removals
+        .into_iter()
+        .partition(|(service, row)| held.contains(&key(service, &row.ip, row.port)));
+    running.machine.lock().decide_removals(held, false);
+    if new.is_empty() {
+        return Some(());
+    }
+    let rows = persistent_rows(app);
+    let total = n_rows(&rows);
+    // A Nacos without any of the instances looks like an empty one, however few they are.
+    let most = allowance(total).min(total.saturating_sub(1));
+    let are_allowed = !lacks_more_than(running, rows, most).await.ok()?
+        && count(app, Removed::Instances, new.len(), total).await.ok()?;
+    running.machine.lock().decide_removals(new, are_allowed);
+    Some(())
+}
+
+async fn lacks_more_than(running: &Running, rows: PersistentRows, most: usize) -> Result<bool, NacosError> {
+    let (source, mut n_lacking) = (running.source(), 0);
+    for (service, mut rows) in rows {
+        for found in source
+            .nacos
+            .service(&ServiceName::from(&service))
+            .await?
+            .instances
+        {
+            rows.remove(&rollcall_migration::convert::instance(&found).row_key());
+        }
+        n_lacking += rows.len();
+        if n_lacking > most {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The mirrored persistent instances of all owners, by service.
+type PersistentRows = BTreeMap<ServiceKey, BTreeSet<RowKey>>;
+
+fn persistent_rows(app: &Application) -> PersistentRows {
     let registry = app.executor().node().registry();
-    let services = registry.mirrored_services().into_iter();
-    let rows = services.flat_map(|service| registry.bridged_rows(&service).mirrored.into_values());
-    rows.filter(|row| row.instance.as_ref().is_some_and(|it| it.is_persistent))
-        .count()
+    let of_service = |service| {
+        let mut rows = registry.bridged_rows(&service).mirrored;
+        rows.retain(|_, row| row.instance.as_ref().is_some_and(|it| it.is_persistent));
+        (!rows.is_empty()).then(|| (service, rows.into_keys().collect()))
+    };
+    registry
+        .mirrored_services()
+        .into_iter()
+        .filter_map(of_service)
+        .collect()
+}
+
+fn n_rows(rows: &PersistentRows) -> usize {
+    rows.values().map(BTreeSet::len).sum()
 }
 
 #[cfg(test)]

@@ -122,3 +122,23 @@ fn too_many_removals_stay_held_and_cost_nacos_no_more_requests() {
     assert_eq!(served(&world, 0)[0], [(0, 2.0), (1, 1.0), (2, 1.0)]);
     assert_eq!((n_held(&world), world.nacos.n_requests), (2, before));
 }
+
+#[test]
+fn a_removal_between_two_owners_or_in_an_outage_is_followed() {
+    for seed in crate::seeds(4) {
+        let mut world = World::new(3, 2, seed);
+        (0..N_SERVICES).for_each(|n| (0..2).for_each(|port| register(&mut world, n, port, 1.0)));
+        world.run(8_000);
+        let stopped = if seed % 2 == 0 { 0..3 } else { 0..1 };
+        stopped.clone().for_each(|member| world.kill(member));
+        (0..N_SERVICES).for_each(|n| deregister(&mut world, n, 0));
+        world.run(1_000);
+        match stopped.len() {
+            1 => world.serving[0] = false,
+            _ => stopped.for_each(|member| world.start(member)),
+        }
+        world.run(45_000);
+        let listed = vec![vec![(1, 1.0)]; N_SERVICES];
+        assert_eq!((served(&world, 0), n_held(&world)), (listed, 0), "seed {seed}");
+    }
+}

@@ -92,6 +92,8 @@ pub(crate) struct World {
     pub(crate) rng: fastrand::Rng,
     /// Whether the store finds removals of persistent instances few enough.
     pub(crate) allows_removals: bool,
+    /// The holds in the store.
+    held: BTreeSet<(ServiceKey, RowKey)>,
     disabled_by_nacos: BTreeSet<(ServiceKey, u16)>,
 }
 
@@ -132,6 +134,7 @@ impl World {
             planted: None,
             rng: fastrand::Rng::with_seed(seed),
             allows_removals: true,
+            held: BTreeSet::new(),
             disabled_by_nacos: BTreeSet::new(),
         }
     }
@@ -282,6 +285,11 @@ impl World {
             machine.tick(registry, now.mono);
             if now.mono.0 % 1_000 == 0 {
                 machine.decide_removals(machine.uncounted_removals(), self.allows_removals);
+                for removal in machine.unwitnessed_removals() {
+                    let is_allowed = self.allows_removals && !self.held.contains(&removal);
+                    machine.decide_removals(vec![removal], is_allowed);
+                }
+                self.held.extend(machine.held_removals());
             }
             let seat = Seat {
                 me,
