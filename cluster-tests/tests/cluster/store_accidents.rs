@@ -269,7 +269,7 @@ async fn three_copies_of_a_prepared_node_refuse_writes_until_one_is_left() -> Re
     }
     for node in &cluster.nodes()[1..] {
         let file = node.dir().join("backup").display().to_string();
-        let printed = rollcall(node, &["backup", "--with-hashes", &file]).await?;
+        let printed = rollcall(node, &["backup", &file]).await?;
         ensure!(printed.code == 0, "{printed:?}");
         wipe(node)?;
         node.start();
@@ -307,7 +307,7 @@ async fn a_node_whose_data_are_deleted_while_it_runs_refuses_writes_and_gives_a_
     prints(node, "status", &[cause]).await;
     prints(node, "store", &[cause, "leader: none"]).await;
     node.http().call(WRITE).await?.refused(503, cause)?;
-    let saved = rollcall(node, &["backup", "--with-hashes", "saved"]).await?;
+    let saved = rollcall(node, &["backup", "saved"]).await?;
     ensure!(saved.code == 0, "{saved:?}");
     node.restart();
     settled(&cluster, &[0]).await;

@@ -44,7 +44,7 @@ async fn recovers_from(accident: &str, n_nodes: usize) -> Result<()> {
         prints(node, "store", &[cause, "leader: none"]).await;
     }
     first.http().call(WRITE).await?.refused(503, cause)?;
-    let saved = rollcall(first, &["backup", "--with-hashes", "saved"]).await?;
+    let saved = rollcall(first, &["backup", "saved"]).await?;
     ensure!(saved.code == 0, "{saved:?}");
     cluster.nodes().iter().for_each(Node::kill);
     for node in cluster.nodes() {
@@ -173,7 +173,7 @@ async fn a_deleted_file_of_operator_settings_is_reported_and_the_remedy_keeps_th
         &[".redb was deleted or moved while this node runs"],
     )
     .await;
-    operate(node, "backup --with-hashes saved").await?;
+    operate(node, "backup saved").await?;
     node.restart();
     node.ready().await;
     operate(node, "restore --merge saved").await?;

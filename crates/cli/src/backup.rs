@@ -38,14 +38,17 @@ pub(crate) enum BackupError {
     Received(#[from] Fault),
 }
 
-/// Saves persistent data and all settings of operators in a file, while the cluster runs
+/// Saves persistent data, credentials and all settings of operators in a file, while the cluster runs
 #[derive(Args)]
 pub(crate) struct Backup {
     /// the backup, - for standard output
     #[arg(value_hint = ValueHint::FilePath)]
     file: String,
-    /// also save webhooks, and hashes of passwords and machine tokens
+    /// for staging: leave out passwords, machine tokens, signing keys, sites and webhooks
     #[arg(long)]
+    without_credentials: bool,
+    /// has no effect: credentials are saved by default
+    #[arg(long, conflicts_with = "without_credentials")]
     with_hashes: bool,
 }
 
@@ -55,15 +58,21 @@ pub(crate) struct Backup {
 /// # Errors
 /// The reason why there is no backup. An existing file is then as it was.
 pub(crate) async fn run(client: &Connection, arguments: Backup) -> Result<String, BackupError> {
-    let (file, with_hashes) = (arguments.file.as_str(), arguments.with_hashes);
+    let (file, with_credentials) = (arguments.file.as_str(), !arguments.without_credentials);
     let is_output = OUTPUT.contains(&file);
     let check = match is_output {
-        true => download(client, with_hashes, &mut io::stdout(), None).await,
-        false => download_to(client, with_hashes, file).await,
+        true => download(client, with_credentials, &mut io::stdout(), None).await,
+        false => download_to(client, with_credentials, file).await,
     }?;
-    let secrets = check.left_out().secrets().map(|secrets| {
-        format!("left out: {secrets}. After a restore, they would no longer work; --with-hashes saves them\n")
-    });
+    let secrets = match with_credentials {
+        true => (!check.has_keys()).then(|| {
+            "left out: signing keys and sites, which a node before 0.9.0 does not give out\n".to_owned()
+        }),
+        false => check
+            .left_out()
+            .secrets()
+            .map(|secrets| format!("left out: {secrets}\n")),
+    };
     if is_output {
         if let Some(secrets) = secrets {
             complain(secrets.trim_end());
@@ -75,15 +84,15 @@ pub(crate) async fn run(client: &Connection, arguments: Backup) -> Result<String
     Ok(format!("saved {n_items} items in {file}\n{history}{secrets}"))
 }
 
-async fn download_to(client: &Connection, with_hashes: bool, file: &str) -> Result<Check, BackupError> {
+async fn download_to(client: &Connection, with_credentials: bool, file: &str) -> Result<Check, BackupError> {
     let unwritten = |error| BackupError::Write(file.into(), error);
     // A new file would take the place of a pipe or a device.
     if std::fs::metadata(file).is_ok_and(|metadata| !metadata.is_file()) {
         let mut pipe = OpenOptions::new().write(true).open(file).map_err(unwritten)?;
-        return download(client, with_hashes, &mut pipe, Some(file)).await;
+        return download(client, with_credentials, &mut pipe, Some(file)).await;
     }
     let mut new = NewFile::create(file).map_err(unwritten)?;
-    let check = download(client, with_hashes, &mut new, Some(file)).await?;
+    let check = download(client, with_credentials, &mut new, Some(file)).await?;
     new.finish().map_err(unwritten)?;
     Ok(check)
 }
@@ -91,14 +100,14 @@ async fn download_to(client: &Connection, with_hashes: bool, file: &str) -> Resu
 /// Copies the backup of a node, and checks that it is whole. `file` is `None` for standard output.
 async fn download(
     client: &Connection,
-    with_hashes: bool,
+    with_credentials: bool,
     to: &mut impl Write,
     file: Option<&str>,
 ) -> Result<Check, BackupError> {
     let request = || {
         client
             .request(Method::GET, PATH)
-            .query(&[("withHashes", with_hashes), ("withTimes", with_hashes)])
+            .query(&["withHashes", "withTimes", "withKeys"].map(|name| (name, with_credentials)))
     };
     let mut response = RETRY.run(async || client.send(request()).await).await?;
     let unwritten = |error| BackupError::Write(file.unwrap_or("standard output").into(), error);

@@ -66,10 +66,10 @@ pub(crate) const EXAMPLES: &[&str] = &[
     // The cluster.
     "rollcall drain n1:8848 --wait 2m",
     "rollcall drain n1:8848 --undo",
-    "rollcall backup --with-hashes /backups/rollcall.jsonl",
-    "rollcall backup - | gzip > rollcall.jsonl.gz",
-    "rollcall restore /backups/rollcall.jsonl",
-    "rollcall restore rollcall.jsonl.gz --merge --disable-webhooks",
+    "rollcall backup /backups/rollcall.jsonl",
+    "rollcall backup --without-credentials - | gzip > staging.jsonl.gz",
+    "rollcall restore /backups/rollcall.jsonl --enable-webhooks",
+    "rollcall restore staging.jsonl.gz --merge",
     // Users.
     "rollcall users add ann --roles ROLE_OPERATOR --password-file ann.password",
     "rollcall rights add shop 'prod:*:naming/*' rw",

@@ -29,7 +29,7 @@ pub(crate) async fn watch(node: Arc<RaftNode>) {
         };
         let problem = format!(
             "{} was deleted or moved while this node runs, so it stores no writes, and loses its data when it stops. A copy in \
-             its place does not help. Undo a move within one file system; otherwise run `rollcall backup --with-hashes FILE` \
+             its place does not help. Undo a move within one file system; otherwise run `rollcall backup FILE` \
              here before you restart any node",
             file.display()
         );

@@ -31,8 +31,8 @@ pub enum StoreProblem {
     NoQuorum,
     #[error(
         "too many members have lost their data, so this store can never change again. Begin a new one with the data of this \
-         node: run `rollcall backup --with-hashes FILE` here, restart all nodes with awaits_import = true, stop this node, move \
-         its directory {dir} away, start it, and run `rollcall restore --merge FILE` and `rollcall config complete`"
+         node: run `rollcall backup FILE` here, restart all nodes with awaits_import = true, stop this node, move \
+         its directory {dir} away, start it, and run `rollcall restore --merge --with-credentials --enable-webhooks FILE` and `rollcall config complete`"
     )]
     QuorumLostAtVoter { dir: PathBuf },
     #[error(
@@ -64,7 +64,7 @@ pub enum StoreProblem {
     ReusedAddress { member: String },
     #[error(
         "{member} belongs to another group, and has other persistent data. Decide which group stays. At each node of the \
-         other one, run `rollcall backup --with-hashes FILE`, stop the node, move its directory of the store away, and start it"
+         other one, run `rollcall backup FILE`, stop the node, move its directory of the store away, and start it"
     )]
     OtherGroup { member: String },
     #[error("{member} {reason}, and takes no part in the store. {remedy}")]

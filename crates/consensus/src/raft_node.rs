@@ -255,7 +255,7 @@ impl RaftNode {
             )),
             IdentityState::RivalOf(rival) => Some(format!(
                 "{own} and {rival} run on copies of one data directory, so both refuse writes. Decide whose data stay. If \
-                 those of {rival}: run `rollcall backup --with-hashes FILE` at {own}, stop it, move its folder {dir} away, and \
+                 those of {rival}: run `rollcall backup FILE` at {own}, stop it, move its folder {dir} away, and \
                  start it. Otherwise do the same at {rival}"
             )),
         }

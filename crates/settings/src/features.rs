@@ -111,6 +111,11 @@ impl UserSettings {
             .first()
             .is_none_or(|key| *key == TokenKey::GENERATED)
     }
+
+    /// True when the keys in the store are in force, also if one of the settings signs.
+    pub fn accepts_generated_keys(&self) -> bool {
+        self.token_keys.is_empty() || self.token_keys.contains(&TokenKey::GENERATED)
+    }
 }
 
 /// Longest time for a forwarded write, including the time to connect.

@@ -116,6 +116,9 @@ pub struct Definition {
     /// The language of chat messages.
     #[serde(default, skip_serializing_if = "WebhookLanguage::is_default")]
     pub language: WebhookLanguage,
+    /// True when a restore has disabled the webhook, and no administrator has decided about it since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_held: bool,
 }
 
 impl Definition {
@@ -133,6 +136,7 @@ impl Definition {
             filter: new.filter,
             prefix: new.prefix,
             language: new.language,
+            is_held: false,
         };
         definition.checked()
     }

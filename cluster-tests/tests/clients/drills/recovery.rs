@@ -9,12 +9,12 @@ use super::site::{Site, shell};
 use super::{OPERATOR_DELAY, POLL_INTERVAL, TOKEN_KEYS};
 
 async fn lose_all_disks(site: &mut Site) -> Result<()> {
-    site.run("backup --with-hashes saved").await?;
+    site.run("backup saved").await?;
     site.stop_nodes().await;
     for node in site.cluster.nodes() {
         shell(node, "rm -r data").await?;
     }
-    restore_into_new_store(site, "restore saved").await
+    restore_into_new_store(site, "restore --enable-webhooks saved").await
 }
 
 async fn lose_most_disks(site: &mut Site) -> Result<()> {
@@ -23,10 +23,10 @@ async fn lose_most_disks(site: &mut Site) -> Result<()> {
         shell(node, "rm -r data").await?;
     }
     sleep(OPERATOR_DELAY).await;
-    site.run("backup --with-hashes saved").await?;
+    site.run("backup saved").await?;
     site.stop_nodes().await;
     shell(site.cluster.node(0), "mv data/store-* .").await?;
-    restore_into_new_store(site, "restore --merge saved").await
+    restore_into_new_store(site, "restore --merge --with-credentials --enable-webhooks saved").await
 }
 
 async fn restore_into_new_store(site: &mut Site, command: &str) -> Result<()> {
@@ -37,8 +37,8 @@ async fn restore_into_new_store(site: &mut Site, command: &str) -> Result<()> {
     site.run("config complete").await.map(drop)
 }
 
-async fn all_survive(procedure: impl AsyncFn(&mut Site) -> Result<()>) -> Result<()> {
-    let mut site = Site::start(3, TOKEN_KEYS).await?;
+async fn all_survive(settings: &str, procedure: impl AsyncFn(&mut Site) -> Result<()>) -> Result<()> {
+    let mut site = Site::start(3, settings).await?;
     let user = site.add_user("orders").await?;
     let token = site.add_machine_token("robot").await?;
     let mut fleet = Fleet::start(&site, &[&user, &token]).await?;
@@ -48,45 +48,18 @@ async fn all_survive(procedure: impl AsyncFn(&mut Site) -> Result<()>) -> Result
     Ok(())
 }
 
-/// Without `token_keys`, the signing key is lost with the store.
-async fn only_machine_tokens_survive(procedure: impl AsyncFn(&mut Site) -> Result<()>) -> Result<()> {
-    let mut site = Site::start(3, "").await?;
-    let user = site.add_user("orders").await?;
-    let token = site.add_machine_token("robot").await?;
-    let mut fleet = Fleet::start(&site, &[&user, &token]).await?;
-    procedure(&mut site).await?;
-    fleet.give_up(&user);
-    tokio::join!(
-        fleet.works(&site, "after the restore"),
-        site.reports("tokenKeyUnknown", "127.0.0.1")
-    );
-    Ok(())
-}
-
 /// AC-1, AC-2
 #[tokio::test]
 #[ignore = "run by scripts/test.sh interop"]
 async fn applications_survive_the_loss_of_all_disks() -> Result<()> {
-    all_survive(lose_all_disks).await
+    all_survive("", lose_all_disks).await
 }
 
 /// PR-2, PR-3
 #[tokio::test]
 #[ignore = "run by scripts/test.sh interop"]
 async fn applications_survive_the_loss_of_most_disks() -> Result<()> {
-    all_survive(lose_most_disks).await
-}
-
-#[tokio::test]
-#[ignore = "run by scripts/test.sh interop"]
-async fn status_names_applications_whose_key_was_lost_with_all_disks() -> Result<()> {
-    only_machine_tokens_survive(lose_all_disks).await
-}
-
-#[tokio::test]
-#[ignore = "run by scripts/test.sh interop"]
-async fn status_names_applications_whose_key_was_lost_with_most_disks() -> Result<()> {
-    only_machine_tokens_survive(lose_most_disks).await
+    all_survive(TOKEN_KEYS, lose_most_disks).await
 }
 
 /// AC-5
@@ -97,7 +70,7 @@ async fn a_merge_interrupts_no_application() -> Result<()> {
     let user = site.add_user("orders").await?;
     let token = site.add_machine_token("robot").await?;
     let mut fleet = Fleet::start(&site, &[&user, &token]).await?;
-    site.run("backup --with-hashes saved").await?;
+    site.run("backup saved").await?;
     site.run("restore --merge saved").await?;
     let node = site.cluster.node(0).operator();
     always("machine tokens keep their instances", POLL_INTERVAL, || async {

@@ -117,12 +117,55 @@ async fn with_documented_settings() -> Result<Cluster> {
     Ok(builder.start().await)
 }
 
-#[cfg(feature = "extended")]
+async fn held_webhooks(node: &Node) -> Result<Option<String>> {
+    let overview = node.operator().get_json("/rollcall/v1/overview").await?;
+    let mut problems = overview["problems"].as_array().context("no problems")?.iter();
+    let held = problems.find(|problem| problem["kind"] == "webhooksHeld");
+    Ok(held
+        .and_then(|problem| problem["message"].as_str())
+        .map(str::to_owned))
+}
+
+/// DE-4
 #[tokio::test]
-async fn a_plain_restore_names_the_webhooks_that_it_switches_on() -> Result<()> {
+async fn restored_webhooks_send_nothing_and_are_a_problem_until_an_administrator_decides() -> Result<()> {
     let production = Production::saved_by("rollcall backup --with-hashes FILE").await?;
     let copy = Cluster::builder(1).with_login().start().await;
-    let printed = production.restore(copy.node(0), "rollcall restore FILE").await?;
+    let node = copy.node(0);
+    let printed = production.restore(node, "rollcall restore FILE").await?;
+    production.database.is_reached("the health check").await;
+    ensure!(!production.chat.was_reached());
+    ensure!(printed.contains("webhooks left off: chat. "), "{printed}");
+    let status = shell(node, "rollcall status --exit-code").await?;
+    ensure!(
+        status.code == 1 && status.output.contains("restored webhooks send nothing: chat"),
+        "{status:?}"
+    );
+
+    shell(node, "rollcall webhooks disable chat").await?.ok()?;
+    assert_eq!(held_webhooks(node).await?, None);
+    let again = "rollcall webhooks remove chat; rollcall restore --merge saved";
+    shell(node, again).await?.ok()?;
+    assert_eq!(held_webhooks(node).await?.as_deref(), Some("chat"));
+    shell(node, "rollcall webhooks enable chat").await?.ok()?;
+    assert_eq!(held_webhooks(node).await?, None);
+
+    // A merge stops no webhook that is running.
+    let printed = shell(node, "rollcall restore --merge saved").await?.ok()?;
+    ensure!(printed.contains("webhooks left alone: chat. "), "{printed}");
+    node.operator().eventually_publish("g", "kept", "once more").await;
+    production.chat.is_reached("the webhook").await;
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn on_request_a_restore_switches_webhooks_on_and_names_them() -> Result<()> {
+    let production = Production::saved_by("rollcall backup FILE").await?;
+    let copy = Cluster::builder(1).with_login().start().await;
+    let printed = production
+        .restore(copy.node(0), "rollcall restore --enable-webhooks FILE")
+        .await?;
     ensure!(printed.contains("webhooks switched on: chat. "), "{printed}");
     production.chat.is_reached("the webhook").await;
     production.database.is_reached("the health check").await;

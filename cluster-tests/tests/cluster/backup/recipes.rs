@@ -121,20 +121,21 @@ async fn the_recipe_for_lost_disks_brings_back_passwords_and_machine_tokens() ->
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn both_commands_say_what_a_backup_without_hashes_leaves_out() -> Result<()> {
+async fn both_commands_say_what_a_backup_without_credentials_leaves_out() -> Result<()> {
     let cluster = with_login(1).await;
     let node = cluster.node(0);
     fill(node).await?;
-    let piped = shell(node, "rollcall backup -").await?;
+    let piped = shell(node, "rollcall backup --without-credentials -").await?;
     ensure!(piped.code == 0 && !piped.output.contains("left out"), "{piped:?}");
-    let saved = shell(node, "rollcall backup saved").await?.ok()?;
+    let saved = shell(node, "rollcall backup --without-credentials saved")
+        .await?
+        .ok()?;
     let restored = shell(node, "rollcall restore saved --merge").await?.ok()?;
     for report in [&piped.error, &saved, &restored] {
         ensure!(
             report.contains("left out: 2 passwords and 1 machine token"),
             "{report}"
         );
-        ensure!(report.contains("--with-hashes"), "{report}");
     }
     ensure!(saved.contains("not their history") && restored.contains("not their history"));
     node.http()
@@ -150,7 +151,7 @@ async fn a_backup_whose_administrator_has_another_name_comes_back() -> Result<()
     let saved = old.node(0).dir().join("saved");
     let steps = "echo password-of-administrator | rollcall users add administrator --roles ROLE_ADMIN --password-file -
         rollcall users lock nacos
-        rollcall backup --with-hashes saved";
+        rollcall backup saved";
     shell(old.node(0), steps).await?.ok()?;
     shell(new.node(0), &format!("rollcall restore {}", saved.display()))
         .await?

@@ -161,7 +161,7 @@ async fn any_accepted_data_come_back_the_same_also_where_a_wrong_syntax_is_refus
         try_join_all(some.iter().map(write)).await?;
     }
 
-    let backup = rollcall(old, &["backup", "--with-hashes", "-"]).await?.ok()?;
+    let backup = rollcall(old, &["backup", "-"]).await?.ok()?;
     for (kind, least) in [
         ("configuration", ROUNDS),
         ("namespace", ROUNDS / 4),
@@ -181,7 +181,7 @@ async fn any_accepted_data_come_back_the_same_also_where_a_wrong_syntax_is_refus
         let (before, after) = tokio::try_join!(send(&here, request), send(&there, request))?;
         assert_eq!(lasting(before), lasting(after), "{request:?}");
     }
-    let again = rollcall(new, &["backup", "--with-hashes", "-"]).await?.ok()?;
+    let again = rollcall(new, &["backup", "-"]).await?.ok()?;
     assert_eq!(items(&again), items(&backup));
     Ok(())
 }

@@ -194,7 +194,7 @@ async fn read_the_audit_log(node: &Node) -> Result<()> {
 async fn search_for_secrets(node: &Node, machine_token: &str) -> Result<()> {
     let (http, password) = (node.http(), password_of("anna"));
     let token = http.token_of("anna").await?;
-    let backup = try_run(node, "backup -").await?;
+    let backup = try_run(node, "backup --without-credentials -").await?;
     ensure!(
         backup.code == 0 && backup.error.contains("left out"),
         "{backup:?}"
@@ -262,7 +262,10 @@ async fn an_administrator_manages_users_and_no_secret_is_written_anywhere() -> R
         Cluster::builder(1).with_login().start().await,
         node.dir().join("saved"),
     );
-    for (saving, restoring, status) in [("", "", 403), (" --with-hashes", " --merge", 200)] {
+    for (saving, restoring, status) in [
+        (" --without-credentials", "", 403),
+        (" --with-hashes", " --merge --with-credentials", 200),
+    ] {
         run(node, &format!("backup saved{saving}")).await?;
         run(new.node(0), &format!("restore {}{restoring}", file.display())).await?;
         assert_eq!(run(new.node(0), "rights").await?, run(node, "rights").await?);

@@ -24,7 +24,7 @@ async fn run(node: &Node, command: &str) -> Result<String> {
 
 /// Restores a backup of `old` at `new`, and returns the report.
 async fn copy(old: &Node, new: &Node) -> Result<String> {
-    std::fs::write(new.dir().join("saved"), run(old, "backup --with-hashes -").await?)?;
+    std::fs::write(new.dir().join("saved"), run(old, "backup -").await?)?;
     run(new, "restore saved").await
 }
 
@@ -74,14 +74,15 @@ async fn a_rebuilt_cluster_takes_the_tokens_that_were_valid_and_tells_go_to_retr
 
 #[cfg(feature = "extended")]
 #[tokio::test]
-async fn a_merge_ends_only_changed_machine_tokens_and_revives_no_token_of_a_removed_user() -> Result<()> {
+async fn a_merge_with_credentials_ends_only_changed_machine_tokens_and_revives_no_token_of_a_removed_user()
+-> Result<()> {
     let cluster = without_users().start().await;
     let node = cluster.node(0);
     let stays = node.operator().add_user("app", RIGHTS).await?;
     let removed = node.operator().add_user("gone", RIGHTS).await?;
     let same = run(node, "tokens add same --roles app").await?;
     run(node, "tokens add other --roles app").await?;
-    run(node, "backup --with-hashes saved").await?;
+    run(node, "backup saved").await?;
     operate(node, "users remove gone").await?;
     operate(node, "tokens remove other").await?;
     let other = run(node, "tokens add other --roles app").await?;
@@ -94,7 +95,7 @@ async fn a_merge_ends_only_changed_machine_tokens_and_revives_no_token_of_a_remo
         .await?
         .accepted()?;
 
-    let report = run(node, "restore --merge saved").await?;
+    let report = run(node, "restore --merge --with-credentials saved").await?;
     closed.stream_end(SOON).await?;
     send(&kept, same.trim(), "InstanceRequest", registration())
         .await?
@@ -139,9 +140,11 @@ async fn a_cluster_without_users_keeps_all_tokens_although_the_users_fill_severa
 
 #[cfg(feature = "extended")]
 #[tokio::test]
-async fn without_the_key_a_restore_says_whose_applications_to_restart() -> Result<()> {
-    let start = || Cluster::builder(1).flag("--auth", "on").start();
-    let (old, new) = tokio::join!(start(), start());
+async fn without_the_configured_key_a_restore_says_whose_applications_to_restart() -> Result<()> {
+    let (old, new) = tokio::join!(
+        without_users().start(),
+        Cluster::builder(1).flag("--auth", "on").start()
+    );
     let token = old.node(0).operator().add_user("app", RIGHTS).await?;
     let report = copy(old.node(0), new.node(0)).await?;
     assert_eq!(status_of(new.node(0), &token).await?, 403);
@@ -154,13 +157,15 @@ async fn without_the_key_a_restore_says_whose_applications_to_restart() -> Resul
 
 #[cfg(feature = "extended")]
 #[tokio::test]
-async fn times_are_saved_only_with_hashes_and_on_request_and_are_checked() -> Result<()> {
+async fn a_download_has_everything_unless_it_names_hashes_and_times_are_checked() -> Result<()> {
     let cluster = without_users().start().await;
     let operator = cluster.node(0).operator();
     operator.add_user("app", RIGHTS).await?;
     for (query, version) in [
         ("withHashes=true", 1),
-        ("withTimes=true", 1),
+        ("", 3),
+        ("withHashes=false", 1),
+        ("withHashes=true&withTimes=true&withKeys=true", 3),
         ("withHashes=true&withTimes=true", 2),
     ] {
         let request = format!("GET /rollcall/backup?{query}");
@@ -169,7 +174,7 @@ async fn times_are_saved_only_with_hashes_and_on_request_and_are_checked() -> Re
         })
         .await;
         ensure!(backup.contains(&format!("\"version\":{version}")), "{backup}");
-        assert_eq!(backup.contains("createdAt"), version == 2);
+        assert_eq!(backup.contains("createdAt"), version >= 2);
     }
     let user =
         json!({"username": "a", "roles": [], "locked": false, "createdAt": 1, "tokensRevokedAt": u64::MAX});
@@ -183,18 +188,19 @@ async fn times_are_saved_only_with_hashes_and_on_request_and_are_checked() -> Re
 
 /// PR-13, PR-14
 #[tokio::test]
-async fn a_merge_tells_of_permissions_roles_and_users_that_were_created_anew() -> Result<()> {
+async fn a_merge_with_credentials_tells_of_permissions_roles_and_users_that_were_created_anew() -> Result<()>
+{
     let cluster = without_users().start().await;
     let node = cluster.node(0);
     let merge_after = async |commands: &[&str]| {
         for command in commands {
             operate(node, command).await?;
         }
-        run(node, "restore --merge saved").await
+        run(node, "restore --merge --with-credentials saved").await
     };
     operate(node, "users add ann --roles team").await?;
     operate(node, "rights add team dev:*:* rw").await?;
-    run(node, "backup --with-hashes saved").await?;
+    run(node, "backup saved").await?;
     let report = merge_after(&["rights remove team dev:*:* rw"]).await?;
     ensure!(
         report.contains("repeat the removals") && !report.contains(": ann"),

@@ -150,7 +150,7 @@ async fn the_password_that_nacos_gives_to_users_of_ldap_never_logs_in() -> Resul
     for (like, password, status) in [("known", "nacos", 403), ("own", "own", 200)] {
         let (mut item, name) = (item(like)?, format!("LDAP_{like}"));
         item["access"]["username"] = json!(name);
-        let request = operator.request(Method::POST, "/rollcall/backup");
+        let request = operator.request(Method::POST, "/rollcall/backup?withCredentials=true");
         operator
             .send(request.form(&[("lines", item.to_string())]))
             .await?

@@ -265,7 +265,7 @@ async fn cut_power(stage: &Stage, outage: impl Future<Output = Result<()>>) -> R
 /// Follows "All disks are lost" of `recovery.md`. The hold is the time until somebody has found the backup.
 async fn lose_disks(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     let west = &stage.west;
-    west.operate("backup --with-hashes backup").await?;
+    west.operate("backup backup").await?;
     west.cluster.nodes().iter().for_each(Node::kill);
     west.await_import()?;
     for node in west.cluster.nodes() {
@@ -273,10 +273,9 @@ async fn lose_disks(stage: &Stage, hold: Hold<'_>) -> Result<()> {
         node.start();
     }
     hold.await;
-    west.operate("restore backup").await?;
+    west.operate("restore --enable-webhooks backup").await?;
     if let Some(nacos) = &stage.nacos {
         nacos.bridge_to(west, " --overwrite --no-wait").await?;
     }
-    west.operate("config complete").await?;
-    west.read(&stage.east).await
+    west.operate("config complete").await.map(drop)
 }

@@ -132,7 +132,9 @@ async fn a_backup_brings_back_rules_and_proposals_also_past_a_rule() -> Result<(
         shell(old.node(0), "nacos", ADMIN_PASSWORD).await?,
         shell(new.node(0), "nacos", ADMIN_PASSWORD).await?,
     );
-    source.shows("rollcall backup saved", &[]).await?;
+    source
+        .shows("rollcall backup saved --without-credentials", &[])
+        .await?;
     let restore = format!("rollcall restore --merge {}/saved", source.home().display());
     let summary = |all: Vec<serde_json::Value>| {
         let fields = ["digest", "outdated", "author", "created", "note"];

@@ -44,7 +44,7 @@ async fn nobody_approves_the_proposal_of_an_own_token_also_through_a_chain_or_a_
         shell(node, "nacos", ADMIN_PASSWORD).await?,
         shell(new.node(0), "nacos", ADMIN_PASSWORD).await?,
     );
-    source.shows("rollcall backup saved --with-hashes", &[]).await?;
+    source.shows("rollcall backup saved", &[]).await?;
     let restore = format!("rollcall restore --merge {}/saved", source.home().display());
     target.shows(&restore, &[]).await?;
     let maker = administrator(new.node(0)).await?;

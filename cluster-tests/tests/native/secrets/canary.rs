@@ -165,7 +165,7 @@ async fn no_route_file_log_or_webhook_has_a_value() -> Result<()> {
     for request in receiver.requests() {
         check("a webhook", request.body.as_bytes())?;
     }
-    let backup = world.shell.run("rollcall backup - --with-hashes").await?.output;
+    let backup = world.shell.run("rollcall backup -").await?.output;
     assert!(backup.contains("\"ciphertext\""), "{backup}");
     check("the backup", backup.as_bytes())?;
     node.terminate();

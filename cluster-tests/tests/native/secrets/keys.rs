@@ -167,7 +167,7 @@ async fn a_restored_cluster_serves_equal_bytes_once_it_has_the_key() -> Result<(
     first.set("unused").await?;
     first
         .shell
-        .ok("rollcall secrets destroy a.yaml db 2; rollcall backup saved --with-hashes")
+        .ok("rollcall secrets destroy a.yaml db 2; rollcall backup saved")
         .await?;
     let restore = format!("rollcall restore {}", first.shell.home().join("saved").display());
     second.restart_with(0, &[2]).await?;

@@ -187,7 +187,7 @@ async fn each_release_keeps_its_escapes_through_changes_of_type_an_undo_and_a_re
     shell
         .ok("rollcall config put a content --type properties")
         .await?;
-    shell.ok("rollcall backup saved --with-hashes").await?;
+    shell.ok("rollcall backup saved").await?;
     restored
         .shell
         .ok(&format!(

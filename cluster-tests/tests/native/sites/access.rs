@@ -80,7 +80,7 @@ async fn narrower_permissions_remove_services_but_the_loss_of_all_removes_none()
 #[tokio::test]
 async fn after_a_restore_of_the_sender_the_token_works_and_absent_providers_are_gone() -> Result<()> {
     let [east, west] = east_and_west().await?;
-    west.run("rollcall backup saved --with-hashes").await?;
+    west.run("rollcall backup saved").await?;
     west.node().kill();
     fs::remove_dir_all(west.data_dir())?;
     west.node().start();
@@ -97,7 +97,7 @@ async fn after_a_restore_of_the_sender_the_token_works_and_absent_providers_are_
 }
 
 #[tokio::test]
-async fn no_response_log_audit_entry_or_backup_has_the_token() -> Result<()> {
+async fn no_response_log_audit_entry_or_backup_for_staging_has_the_token() -> Result<()> {
     let (east, west) = fake_sender::with_reader(quick(1).with_login().flag("--log-level", "trace")).await?;
     let body = merged(reading(&url_of(&west)), json!({"token": TOKEN}));
     let change = east.set("west", body.clone()).await?;
@@ -116,7 +116,7 @@ async fn no_response_log_audit_entry_or_backup_has_the_token() -> Result<()> {
         "sites list --json",
         "status --json",
         "why orders -n prod",
-        "backup - --with-hashes",
+        "backup - --without-credentials",
     ] {
         texts.push(east.run(&format!("rollcall {command}")).await?);
     }

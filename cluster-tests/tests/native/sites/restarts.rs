@@ -207,10 +207,24 @@ async fn a_cold_reader_does_not_fail_over_before_its_own_providers_are_back() ->
     east.lists_now("orders", &[AT_EAST]).await
 }
 
+/// DE-4
+#[tokio::test]
+async fn a_restored_cluster_reads_its_sites() -> Result<()> {
+    let (east, _west) = fake_sender::with_reader(quick(1)).await?;
+    east.run("rollcall backup saved").await?;
+    let copy = Site::of(quick(1).launch()).await?;
+    let restore = format!("rollcall restore {}/saved", east.shell.home().display());
+    let report = copy.run(&restore).await?;
+    ensure!(!report.contains("warning"), "{report}");
+    copy.lists("orders", &[AT_WEST]).await;
+    copy.has_problems("siteUnknown", 0).await;
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_restored_rule_adds_nothing_and_is_a_problem_until_its_site_is_set() -> Result<()> {
     let (east, west) = fake_sender::with_reader(quick(1)).await?;
-    east.run("rollcall backup saved --with-hashes").await?;
+    east.run("rollcall backup saved --without-credentials").await?;
     let copy = Site::of(quick(1).launch()).await?;
     copy.run(&format!("rollcall restore {}/saved", east.shell.home().display()))
         .await?;

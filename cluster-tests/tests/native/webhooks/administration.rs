@@ -61,7 +61,7 @@ async fn an_operator_may_neither_see_nor_change_webhooks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_a_backup_with_hashes_has_urls_and_secrets_and_it_restores_them() -> Result<()> {
+async fn only_a_backup_with_credentials_has_urls_and_secrets_and_it_restores_them() -> Result<()> {
     let (cluster, api) = start(quick(1).flag("--log-level", "debug")).await;
     let (node, receiver) = (cluster.node(0), Receiver::start(Response::status(500)).await?);
     let url = format!("http://ann:sesame@{}/sesame?key=sesame", receiver.address);
@@ -77,7 +77,13 @@ async fn only_a_backup_with_hashes_has_urls_and_secrets_and_it_restores_them() -
     api.put("webhook?name=hook", json!({"url": url})).await?;
     node.http().eventually_publish("G", "app", "text").await;
     let webhook = listed(&api, "hook", |webhook| webhook["failures"] != 0).await;
-    prints(node, "backup plain.jsonl", 0, "left out: 1 webhook").await?;
+    prints(
+        node,
+        "backup plain.jsonl --without-credentials",
+        0,
+        "left out: 1 webhook",
+    )
+    .await?;
     let audit = eventually("the audit log", PATIENCE, || async {
         let audit = api.get("audit").await?.to_string();
         ensure!(
@@ -98,7 +104,7 @@ async fn only_a_backup_with_hashes_has_urls_and_secrets_and_it_restores_them() -
         assert!(!text.contains("sesame") && !text.contains(&secret[6..]), "{text}");
     }
 
-    prints(node, "backup whole.jsonl --with-hashes", 0, "saved 2 items").await?;
+    prints(node, "backup whole.jsonl", 0, "saved 2 items").await?;
     let whole = std::fs::read_to_string(node.dir().join("whole.jsonl"))?;
     let line = whole
         .lines()
@@ -117,7 +123,7 @@ async fn only_a_backup_with_hashes_has_urls_and_secrets_and_it_restores_them() -
     api.refused(Method::DELETE, "webhook?name=hook", None, 404, "notFound")
         .await?;
     prints(node, "restore whole.jsonl --merge", 0, "restored 2 items").await?;
-    prints(node, "backup again.jsonl --with-hashes", 0, "saved 2 items").await?;
+    prints(node, "backup again.jsonl", 0, "saved 2 items").await?;
     assert!(std::fs::read_to_string(node.dir().join("again.jsonl"))?.contains(line));
     receiver.respond(Response::status(200));
     assert_eq!(test_error(&api, "hook").await?, Value::Null);

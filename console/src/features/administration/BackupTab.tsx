@@ -46,7 +46,7 @@ export function BackupTab() {
         <h2>{t.restoreTitle}</h2>
         <p className="muted">{t.restoreText}</p>
         <Snippet title={t.restoreCommand}>rollcall restore rollcall.jsonl</Snippet>
-        <Snippet title={t.backupCommand}>rollcall backup --with-hashes rollcall.jsonl</Snippet>
+        <Snippet title={t.backupCommand}>rollcall backup rollcall.jsonl</Snippet>
       </section>
     </div>
   );

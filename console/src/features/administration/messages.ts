@@ -169,7 +169,7 @@ export const messages = defineMessages({
     backupText:
       'One file with all configurations, persistent instances, namespaces and settings. It has their secrets too, so keep it safe. Histories and the audit log are not in it.',
     withUsers: 'Users and permissions',
-    withHashes: 'Password hashes and machine tokens',
+    withHashes: 'Password hashes, machine tokens, signing keys, sites and webhooks',
     withoutHashes: 'After a restore from this file, nobody can sign in until users get new passwords.',
     download: 'Download',
     restoreTitle: 'Restore and schedule',
@@ -341,7 +341,7 @@ export const messages = defineMessages({
     backupText:
       '一个文件，包含全部配置、持久化实例、命名空间和设置。其中含有敏感信息，请妥善保管。不含历史版本和审计日志。',
     withUsers: '用户和权限',
-    withHashes: '密码哈希和机器令牌',
+    withHashes: '密码哈希、机器令牌、签名密钥、站点和 Webhook',
     withoutHashes: '从此文件恢复后，须为用户重设密码才能登录。',
     download: '下载',
     restoreTitle: '恢复与定时备份',

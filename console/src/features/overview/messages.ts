@@ -37,6 +37,8 @@ export const overviewMessages = defineMessages({
         'cannot read another site, whose instances are at most the last resort. See “rollcall sites list”',
       siteUnknown: (count: number) =>
         `No site provides a source of ${plural(count, 'fallback rule')}, so it adds nothing. Run “rollcall sites set”`,
+      webhooksHeld: () =>
+        'Restored webhooks send nothing. Enable them if this cluster replaces the saved one, or disable them in a copy',
       readBySites: () => 'Another site reads this cluster. Its callers may use instances here without subscribing here',
       productionBorrows: () => 'is in production, and borrows instances. Its calls depend on the source',
       productionLinked: () =>
@@ -168,6 +170,7 @@ export const overviewMessages = defineMessages({
       siteUnreachable: () => '无法读取另一站点，其实例至多作为最后的兜底。参见“rollcall sites list”',
       siteUnknown: (count) =>
         `${formatNumber(count)} 条兜底规则的来源没有对应的站点，因此不提供实例。请运行“rollcall sites set”`,
+      webhooksHeld: () => '恢复的 Webhook 暂不发送。若本集群取代原集群，请启用它们；若是副本，请停用',
       readBySites: () => '另一站点正在读取本集群，其调用方可能使用此处的实例，但不计入订阅者',
       productionBorrows: () => '属于生产环境，正在借用实例，其调用依赖于来源',
       productionLinked: () => '兜底规则连接了生产命名空间和未标记的命名空间。请同时标记两者，或删除该规则',

@@ -90,6 +90,6 @@ pub struct AuditChange {
 pub struct BackupQuery {
     /// False leaves out users and permissions.
     pub with_users: Option<bool>,
-    /// True adds the hashes of passwords, and the machine tokens. Without them, nobody can log in after a restore.
+    /// False leaves out passwords, machine tokens, signing keys, sites and webhooks. Then nobody can log in after a restore.
     pub with_hashes: Option<bool>,
 }

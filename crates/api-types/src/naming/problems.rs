@@ -136,6 +136,8 @@ pub enum ProblemKind {
     SiteUnreachable,
     /// `count` fallback rules have the remote source in `message`, which no site provides. It adds nothing.
     SiteUnknown,
+    /// A restore has left the webhooks in `message` disabled, and no administrator has decided about them.
+    WebhooksHeld,
     /// `count` applications have used revoked tokens for a minute or more. `message` has the user and the addresses.
     TokensRevoked,
     /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,

@@ -59,7 +59,9 @@ impl Users {
             _ => {}
         }
         // Make the key now, so that users can log in later while the store has no leader.
-        self.provide_key().await?;
+        if !matches!(command, Command::Restore(Row::TokenKeys(_))) {
+            self.provide_key().await?;
+        }
         if let Some(with_maker) = command.with_maker() {
             match self.send(with_maker).await {
                 // Tokens can be made during an upgrade too.

@@ -1,5 +1,5 @@
 //! Backup and restore of the replicated store and all operator data. `rollcall_domain::backup` has the form of the lines.
 
-pub mod accounts;
+mod credentials;
 pub mod restore;
 pub mod save;

@@ -4,16 +4,17 @@ use futures_util::stream::{self, TryStreamExt};
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::fallbacks;
-use rollcall_consensus::parts::users::{Command, Row};
+use rollcall_consensus::parts::users::Row;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_domain::backup::item::{Item, Known};
+use rollcall_domain::backup::restore_report::RestoreReport;
 use rollcall_domain::configs::draft::{self, store_key, table_key};
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_node::NodeError;
 
 use crate::ai::artifacts::backup as artifacts;
 use crate::application::Application;
-use crate::backup::accounts::AccountRestore;
+use crate::backup::credentials::{CredentialRestore, check_keys};
 use crate::configs::Refusal;
 use crate::configs::baselines::{check_fingerprints, check_owner};
 use crate::configs::request_error::RequestError;
@@ -24,8 +25,9 @@ use crate::review::backup::{restorable_proposal, restorable_rule, restore_propos
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
 use crate::rules::administration::put as put_rule;
 use crate::secrets::backup::{restorable_secret, restore_secret};
+use crate::sites::administration::{restorable_site, restore_site};
 use crate::switches::{self, SwitchError};
-use crate::webhooks::administration;
+use crate::webhooks::backup as webhooks;
 
 /// Largest number of instances of one request that wait for the store at a time.
 const WRITES: usize = 128;
@@ -39,6 +41,12 @@ pub enum RestoreError {
     /// The line has a persistent instance or a webhook, and this node has no store.
     #[error(transparent)]
     NoStore(StoreError),
+    /// The lines have credentials, the cluster has its own, and the caller has not asked to replace them.
+    #[error(
+        "the cluster has accounts already, and those of a backup may bring back revoked rights. Leave out the lines of accounts, \
+         permissions, signing keys and sites, as `rollcall restore --merge` does from 0.9.0 on, or send withCredentials=true"
+    )]
+    HasCredentials,
     /// An instance or a setting is refused.
     #[error(transparent)]
     Node(#[from] NodeError),
@@ -69,11 +77,24 @@ impl From<RequestError> for RestoreError {
     }
 }
 
+/// What the caller of a restore asks for.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RestoreOptions {
+    /// Changes nothing.
+    pub is_check: bool,
+    /// Writes accounts, permissions, signing keys and sites, although the cluster has its own.
+    pub with_credentials: bool,
+    /// The same, and accounts get their saved times.
+    pub keeps_times: bool,
+    /// Writes the enabled webhooks as enabled, also in place of present ones.
+    pub enables_webhooks: bool,
+}
+
 /// One restore at a node. Check all lines first, so that a wrong one changes nothing.
 pub struct Restore<'a>(pub &'a Application);
 
 impl Restore<'_> {
-    /// Reads a line, and checks whether [`Restore::write_all`] may do what it says.
+    /// Reads a line, and checks whether [`Restore::write_part`] may do what it says.
     ///
     /// # Errors
     /// The rule that the line breaks.
@@ -91,8 +112,10 @@ impl Restore<'_> {
             }
             Known::Webhook(item) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
-                administration::restorable(item)?;
+                webhooks::restorable(item)?;
             }
+            Known::TokenKeys(keys) => check_keys(keys)?,
+            Known::Site(item) => restorable_site(self.0, item).map(drop)?,
             Known::Configuration(draft) if artifacts::is_part(draft) => artifacts::check(self.0, draft)?,
             Known::Configuration(draft) => {
                 self.0
@@ -129,11 +152,34 @@ impl Restore<'_> {
         Ok(known)
     }
 
-    /// Writes the items of checked lines: a part of a backup, whose accounts the caller has prepared.
+    /// Writes the items of checked lines, which are a part of a backup. Returns what they do.
     ///
     /// # Errors
-    /// The first write that fails. Then some items may be written, and the same ones may come again.
-    pub async fn write_part(&self, items: Vec<Known>, accounts: &AccountRestore) -> Result<(), RestoreError> {
+    /// [`RestoreError::HasCredentials`], and then nothing has changed. Or the first write that fails: then some items may be
+    /// written, and the same ones may come again.
+    pub async fn write_part(
+        &self,
+        mut items: Vec<Known>,
+        options: RestoreOptions,
+    ) -> Result<RestoreReport, RestoreError> {
+        let credentials = CredentialRestore::begin(self.0, &items, options.keeps_times).await?;
+        if credentials.needs_consent && !options.with_credentials {
+            return Err(RestoreError::HasCredentials);
+        }
+        let mut report = credentials.report(&items);
+        if !options.enables_webhooks {
+            webhooks::hold(self.0, &mut items, &mut report).await?;
+        }
+        if options.is_check {
+            return Ok(report);
+        }
+        // The first write of an account would generate a key.
+        let (keys, items): (Vec<_>, Vec<_>) = items
+            .into_iter()
+            .partition(|item| matches!(item, Known::TokenKeys(_)));
+        for item in keys {
+            self.write(item, &credentials, options).await?;
+        }
         // The only administrator of a new cluster may be none in the backup. The store takes that only when there is another.
         // And no content must be served without its secrets.
         let (first, rest): (Vec<_>, Vec<_>) = items
@@ -146,10 +192,10 @@ impl Restore<'_> {
         });
         for items in [first, rest, last] {
             stream::iter(items.into_iter().map(Ok))
-                .try_for_each_concurrent(WRITES, |item| self.write(item, accounts))
+                .try_for_each_concurrent(WRITES, |item| self.write(item, &credentials, options))
                 .await?;
         }
-        Ok(())
+        Ok(report)
     }
 
     fn is_administrator(&self, item: &Known) -> bool {
@@ -159,21 +205,21 @@ impl Restore<'_> {
         matches!(item.clone().into_row(self.0.executor().now().wall), Row::User(user) if user.can_administer())
     }
 
-    async fn write(&self, item: Known, accounts: &AccountRestore) -> Result<(), RestoreError> {
+    async fn write(
+        &self,
+        item: Known,
+        credentials: &CredentialRestore<'_>,
+        options: RestoreOptions,
+    ) -> Result<(), RestoreError> {
         let exec = self.0.executor();
         match item {
-            Known::Access(item) => {
-                self.0
-                    .users()
-                    .write(Command::Restore(accounts.row(&item)))
-                    .await?;
-            }
+            Known::Access(item) => credentials.write(&item).await?,
+            Known::TokenKeys(keys) => credentials.write_keys(keys).await?,
+            Known::Site(item) => restore_site(self.0, &item).await?,
             Known::Instance(service, instance) => {
                 persistent_instances::register(self.0, &service, instance, None).await?
             }
-            Known::Webhook(item) => {
-                administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
-            }
+            Known::Webhook(item) => webhooks::restore(self.0, &item, options.enables_webhooks).await?,
             Known::Configuration(draft) if artifacts::is_part(&draft) => {
                 artifacts::restore(self.0, *draft).await?
             }

@@ -19,7 +19,8 @@ use rollcall_domain::backup::configuration_item::ConfigurationItem;
 use rollcall_domain::backup::fallback_item::FallbackItem;
 use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::secret_item::SecretItem;
-use rollcall_domain::backup::whole_file::Writer;
+use rollcall_domain::backup::site_item::SiteItem;
+use rollcall_domain::backup::whole_file::{Form, Omitted, Writer};
 use rollcall_domain::users::item::UserItem;
 use rollcall_mirror::is_passed_record;
 use rollcall_node::fallbacks::is_drain_record;
@@ -34,7 +35,7 @@ use crate::bridge::NacosBridge;
 use crate::naming::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
-use crate::webhooks::administration;
+use crate::webhooks::backup::saved_webhook;
 
 /// Number of baselines that are read at a time.
 const BASELINES_PER_PART: usize = 500;
@@ -64,8 +65,8 @@ pub enum BackupError {
     Content(configurations::Key),
 }
 
-/// What a backup has of users, permissions and machine tokens.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// What a backup has of accounts and other credentials. Each variant has all that the one before has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum SavedUsers {
     /// Nothing.
     None,
@@ -75,6 +76,8 @@ pub enum SavedUsers {
     WithHashes,
     /// The same with the times that keep tokens valid. Releases before 0.6.0 cannot read it.
     WithTimes,
+    /// Also the signing keys, and the sites with their tokens. Releases before 0.9.0 cannot read it.
+    WithKeys,
 }
 
 impl SavedUsers {
@@ -85,7 +88,15 @@ impl SavedUsers {
                 UserItem::without_secrets(row).filter(|item| !matches!(item, UserItem::Machine { .. }))
             }
             SavedUsers::WithHashes => UserItem::with_hashes(row),
-            SavedUsers::WithTimes => UserItem::with_times(row),
+            SavedUsers::WithTimes | SavedUsers::WithKeys => UserItem::with_times(row),
+        }
+    }
+
+    fn form(self) -> Form {
+        match self {
+            SavedUsers::None | SavedUsers::WithoutHashes | SavedUsers::WithHashes => Form::Plain,
+            SavedUsers::WithTimes => Form::WithTimes,
+            SavedUsers::WithKeys => Form::WithKeys,
         }
     }
 }
@@ -103,8 +114,6 @@ pub struct Backup {
     mirrored: BTreeMap<(ServiceKey, SmolStr, u16), Arc<Instance>>,
     saved_users: SavedUsers,
     has_configurations: bool,
-    /// Number of machine tokens that are left out, in a backup without hashes.
-    n_machine_tokens: Option<u64>,
     /// What is left to do.
     steps: BTreeSet<Step>,
 }
@@ -143,12 +152,11 @@ impl Step {
             | Part::Users
             | Part::Proposals
             | Part::Rollouts
-            | Part::Fallbacks => Some(Step::Store),
+            | Part::Fallbacks
+            | Part::Sites => Some(Step::Store),
             Part::Baselines => Some(Step::Baselines(None)),
             // A restored cluster must not write to the Nacos of another.
             Part::Bridge => None,
-            // A site has a token in clear text, and a copy of a cluster must not poll with it.
-            Part::Sites => None,
             // A backup has the present state, and not what has led to it.
             Part::History | Part::Notices | Part::ClosedProposals => None,
         }
@@ -185,14 +193,12 @@ impl Backup {
             app: app.clone(),
             _permit: permit,
             cluster_name: cluster_name.to_owned(),
-            writer: Writer::new(saved_users == SavedUsers::WithTimes)
+            writer: Writer::new(saved_users.form())
                 .with_bridge(app.bridge().map(NacosBridge::nacos_nodes).unwrap_or_default()),
             contents: store.contents().await.map_err(BackupError::Store)?,
             rows: VecDeque::new(),
             saved_users,
             has_configurations: true,
-            n_machine_tokens: (saved_users == SavedUsers::WithoutHashes)
-                .then(|| app.users().directory().machines().count() as u64),
             steps: Step::all(),
         })
     }
@@ -283,16 +289,23 @@ impl Backup {
             .read(webhooks::all)
             .await
             .map_err(BackupError::Store)?;
-        let (saved, n_left_out) = match self.saved_users {
-            SavedUsers::WithHashes | SavedUsers::WithTimes => (webhooks, 0),
-            _ => (Vec::new(), webhooks.len() as u64),
+        let (saved, n_webhooks) = match self.saved_users >= SavedUsers::WithHashes {
+            true => (webhooks, 0),
+            false => (Vec::new(), webhooks.len() as u64),
         };
-        let mut out = self
-            .writer
-            .head_without(now, &self.cluster_name, self.n_machine_tokens, n_left_out);
+        let omitted = Omitted {
+            n_machine_tokens: (self.saved_users == SavedUsers::WithoutHashes)
+                .then(|| self.app.users().directory().machines().count() as u64),
+            n_webhooks,
+            n_sites: match self.saved_users {
+                SavedUsers::WithKeys => 0,
+                _ => self.app.site_rows().all().len() as u64,
+            },
+        };
+        let mut out = self.writer.head(now, &self.cluster_name, omitted);
         for (webhook, _) in saved {
             self.writer
-                .item(&mut out, &Item::Webhook(administration::saved(webhook)?));
+                .item(&mut out, &Item::Webhook(saved_webhook(webhook)?));
         }
         Ok(out)
     }
@@ -340,7 +353,11 @@ impl Backup {
     async fn persistent(&mut self, change: Change) -> Result<Option<Item>, BackupError> {
         let change = match change {
             Change::Instance(change) => change,
-            Change::Bridge(_) | Change::Site(_) => return Ok(None),
+            Change::Bridge(_) => return Ok(None),
+            Change::Site(change) => {
+                let site = change.now.filter(|_| self.saved_users == SavedUsers::WithKeys);
+                return Ok(site.map(|site| Item::Site(Box::new(SiteItem::new(change.name, site)))));
+            }
             Change::Fallback(change) => {
                 return Ok(change
                     .now
@@ -352,12 +369,7 @@ impl Backup {
                 return Ok(None);
             }
             Change::Proposal(change) => return self.proposal(change).await,
-            Change::Users(change) => {
-                return Ok(change
-                    .now
-                    .and_then(|row| self.saved_users.item(row))
-                    .map(Item::Access));
-            }
+            Change::Users(change) => return Ok(change.now.and_then(|row| self.access(row))),
         };
         let Some(stored) = change.now else {
             return Ok(None);
@@ -372,6 +384,16 @@ impl Backup {
             instance.healthy = is_healthy;
         }
         Ok(Some(Item::of_instance(&service, instance)))
+    }
+
+    fn access(&self, row: Row) -> Option<Item> {
+        let Row::TokenKeys(keys) = row else {
+            return self.saved_users.item(row).map(Item::Access);
+        };
+        // Keys that the settings have replaced may have been stolen.
+        let is_saved =
+            self.saved_users == SavedUsers::WithKeys && self.app.users().settings.accepts_generated_keys();
+        is_saved.then_some(Item::TokenKeys(keys))
     }
 
     /// An open proposal with its text.

@@ -3,6 +3,7 @@
 use rollcall_api_types::sites::{SiteBody, SiteChange, check_site_name};
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::parts::sites::{Command, LEVEL, MAX_SITES, Outcome, Site};
+use rollcall_domain::backup::site_item::SiteItem;
 use rollcall_net::tls::trust::only_certificates;
 use serde_json::{Value, json};
 use smol_str::SmolStr;
@@ -32,21 +33,7 @@ pub async fn set(
     name: &str,
     body: &SiteBody,
 ) -> Result<StoredSite, ApiError> {
-    check_site_name("name", name)?;
-    checks::check_limits(body)?;
-    let mut site = Site {
-        id: getrandom::u64().map_err(|error| {
-            ApiError::new(
-                ErrorCode::Internal,
-                format_args!("the system gives no random number: {error}"),
-            )
-        })?,
-        revision: 0,
-        urls: checks::distinct(&body.urls, polls::check_url)?,
-        namespaces: checks::distinct(&body.namespaces, checks::namespace)?,
-        token: body.token.as_deref().map(|token| token.trim().to_owned()),
-        ca: body.ca.as_deref().map(only_certificates),
-    };
+    let mut site = checked(name, body)?;
     checks::check_open_access(body, app.executor().node().rights().login())?;
     app.store().catch_up().await.map_err(ApiError::unavailable)?;
     app.store().check_level(LEVEL).map_err(ApiError::unavailable)?;
@@ -65,6 +52,48 @@ pub async fn set(
             after: audited(name, &site),
         },
     })
+}
+
+/// The row of a site that keeps all rules.
+fn checked(name: &str, body: &SiteBody) -> Result<Site, ApiError> {
+    check_site_name("name", name)?;
+    checks::check_limits(body)?;
+    Ok(Site {
+        id: getrandom::u64().map_err(|error| {
+            ApiError::new(
+                ErrorCode::Internal,
+                format_args!("the system gives no random number: {error}"),
+            )
+        })?,
+        revision: 0,
+        urls: checks::distinct(&body.urls, polls::check_url)?,
+        namespaces: checks::distinct(&body.namespaces, checks::namespace)?,
+        token: body.token.as_deref().map(|token| token.trim().to_owned()),
+        ca: body.ca.as_deref().map(only_certificates),
+    })
+}
+
+/// Checks a line of a backup. The site need not answer: it may be down too.
+pub(crate) fn restorable_site(app: &Application, item: &SiteItem) -> Result<Site, ApiError> {
+    app.store().check_level(LEVEL).map_err(ApiError::unavailable)?;
+    let body = SiteBody {
+        urls: item.urls.clone(),
+        namespaces: item.namespaces.iter().map(SmolStr::to_string).collect(),
+        token: item.token.as_ref().map(|token| token.0.clone()),
+        ca: item.ca.clone(),
+        ..SiteBody::default()
+    };
+    checked(&item.name, &body)
+}
+
+/// Writes a line of a backup, unless the site is this cluster: the backup is then that of its reader.
+pub(crate) async fn restore_site(app: &Application, item: &SiteItem) -> Result<(), ApiError> {
+    let site = restorable_site(app, item)?;
+    if Box::pin(polls::is_this_cluster(app, &site)).await {
+        return Ok(());
+    }
+    let command = Command::Set(item.name.clone(), Box::new(site));
+    write(app, &item.name, command).await.map(drop)
 }
 
 /// Removes a site. Returns the change for the audit log.

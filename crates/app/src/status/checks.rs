@@ -30,6 +30,7 @@ const CHECKS: &[Check] = &[
     Check::Unfiltered(unconfirmed_lists),
     Check::Unfiltered(refused_applications),
     Check::Unfiltered(bridge),
+    Check::Unfiltered(held_webhooks),
     Check::Unfiltered(site_problems::readers),
     Check::Filtered(awaited_import),
     Check::Filtered(paused_rollouts),
@@ -129,6 +130,14 @@ fn bridge(reports: &Reports<'_>) -> Vec<Problem> {
         ..Problem::new(ProblemKind::BridgeIncomplete)
     });
     failing.into_iter().chain(incomplete).collect()
+}
+
+fn held_webhooks(reports: &Reports<'_>) -> Vec<Problem> {
+    let names = &reports.held_webhooks;
+    Vec::from_iter((!names.is_empty()).then(|| Problem {
+        message: Some(names.join(", ")),
+        ..Problem::new(ProblemKind::WebhooksHeld)
+    }))
 }
 
 /// Each reader of configurations meets this one.

@@ -17,6 +17,7 @@ use crate::status::client_scan::of_clients;
 use crate::status::reports::{Asked, OverviewPart, Reports};
 use crate::status::service_scan::of_shared_data;
 use crate::status::{checks, health, lockouts};
+use crate::webhooks::backup::held;
 use crate::webhooks::warnings::without_history;
 
 /// The reports for `sender`, each with the samples of the last `n_minutes`.
@@ -45,6 +46,7 @@ pub(super) async fn collect<'a>(
         shared,
         parts,
         survey,
+        held_webhooks: held(app).await,
     }
 }
 

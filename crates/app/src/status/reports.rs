@@ -31,6 +31,8 @@ pub(super) struct Reports<'a> {
     pub(super) parts: Answers<OverviewPart>,
     /// The state of the members; only for a caller who may see everything.
     pub(super) survey: Option<Survey>,
+    /// The webhooks that a restore has left disabled.
+    pub(super) held_webhooks: Vec<String>,
 }
 
 impl Reports<'_> {

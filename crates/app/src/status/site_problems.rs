@@ -36,7 +36,7 @@ pub(super) fn unreachable(Asked { app, .. }: Asked<'_>) -> Vec<Problem> {
     problems.collect()
 }
 
-/// The remote sources of rules that no site provides. A restore causes that, since backups have rules but no sites.
+/// The remote sources of rules that no site provides. A restore without credentials causes that.
 pub(super) fn unknown(reports: &Reports<'_>) -> Vec<Problem> {
     let Asked { app, scope, within } = reports.asked;
     let is_unknown = |source: &RemoteNamespace| {

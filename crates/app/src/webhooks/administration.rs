@@ -13,7 +13,6 @@ use rollcall_consensus::parts::webhooks::{
     self as part, Attempt, Command, Effect, MAX_WEBHOOKS, Outcome, Waiting, Webhook,
 };
 use rollcall_core::Millis;
-use rollcall_domain::backup::webhook_item::WebhookItem;
 use rollcall_webhooks::definition::{Definition, check_name};
 use rollcall_webhooks::payload::{Event, Payload};
 use rollcall_webhooks::warnings::of_response;
@@ -125,6 +124,7 @@ pub async fn update(app: &Application, name: &str, change: WebhookChange) -> Res
         audited(name, &definition, webhook.is_enabled),
         change.url.is_some(),
     );
+    definition.is_held &= change.enabled.is_none();
     definition.url = change.url.unwrap_or(definition.url);
     definition.filter = change.filter.unwrap_or(definition.filter);
     definition.prefix = change.prefix.unwrap_or(definition.prefix);
@@ -280,32 +280,7 @@ pub async fn warnings(app: &Application, name: &str) -> Result<WebhookWarnings, 
     Ok(WebhookWarnings { warnings })
 }
 
-/// A webhook as a line of a backup with secrets.
-pub(crate) fn saved(webhook: Webhook) -> Result<WebhookItem, StoreError> {
-    Ok(WebhookItem {
-        definition: decode(
-            &webhook.definition.0,
-            format_args!("the webhook {}", webhook.name),
-        )?,
-        name: webhook.name.into(),
-        enabled: webhook.is_enabled,
-    })
-}
-
-/// Checks a line of a backup. The networks of this node do not count, because they are checked at each attempt.
-pub(crate) fn restorable(item: &WebhookItem) -> Result<Definition, ApiError> {
-    check_name(&item.name)?;
-    let definition: Definition = serde_json::from_value(item.definition.clone())
-        .map_err(|_| ApiError::invalid("definition", "this version does not understand it"))?;
-    Ok(definition.checked()?)
-}
-
-/// Writes a line of a backup.
-pub(crate) async fn restore(webhooks: &Webhooks, item: &WebhookItem, wall: Millis) -> Result<(), ApiError> {
-    put(webhooks, &item.name, &restorable(item)?, item.enabled, None, wall).await
-}
-
-async fn put(
+pub(super) async fn put(
     webhooks: &Webhooks,
     name: &str,
     definition: &Definition,

@@ -10,12 +10,14 @@
 //! |---|---|
 //! | `state` | the settings, the client and the metrics of this node |
 //! | `administration` | the use cases of administrators |
+//! | `backup` | webhooks as lines of a backup, and holding restored ones |
 //! | `warnings` | what is probably wrong with a webhook |
 //! | `collect` | finds what has changed, and queues it |
 //! | `subject_events`, `config_events` | make the events, with their causes |
 //! | `deliver` | sends what waits, and notes each attempt |
 
 pub mod administration;
+pub(crate) mod backup;
 mod collect;
 mod config_events;
 mod deliver;

@@ -1,81 +1,28 @@
 //! `rollcall restore`: brings the data of a backup back to a cluster.
 
-mod accounts;
+mod arguments;
+mod credentials;
+mod error;
 mod outside_effects;
 mod source;
+mod upload;
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use clap::{Args, ValueHint};
 use reqwest::Method;
-use reqwest::header::CONTENT_TYPE;
 use rollcall_api_types::naming::{GetOverview, OverviewQuery, ProblemKind};
 use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
-use rollcall_domain::backup::account_report::AccountReport;
+use rollcall_domain::backup::PATH;
 use rollcall_domain::backup::whole_file::is_end;
-use rollcall_domain::backup::{LINES, PATH};
 use rollcall_platform::printable::Printable;
 
-use self::source::{Source, SourceError};
+pub(crate) use self::arguments::Restore;
+pub(crate) use self::error::RestoreError;
+use self::source::Source;
+use self::upload::{Credentials, Plan, Upload};
 use crate::backup::RETRY;
-use crate::connection::{Connection, Refusal};
-use crate::progress::Progress;
-
-/// Largest length of a request with several lines, in bytes. A longer line travels alone.
-const REQUEST: usize = 400 << 10;
-
-/// Why not all is restored.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum RestoreError {
-    #[error(transparent)]
-    Refused(#[from] Refusal),
-    #[error("the node does not say whether the cluster is empty")]
-    EmptinessUnknown,
-    #[error("the response of the node has broken off: {0}")]
-    Response(#[from] reqwest::Error),
-    #[error("the backup has changed since it was checked")]
-    Changed,
-    #[error(transparent)]
-    Source(#[from] SourceError),
-    #[error(
-        "the cluster has data already, such as {0:.200}; --merge restores all the same: it replaces what the backup has \
-         too, and keeps the rest"
-    )]
-    HasData(String),
-    #[error(
-        "{reason}; {n_done} of {n_items} items are restored, repeat this with --merge to restore the rest"
-    )]
-    BrokenOff {
-        reason: Box<RestoreError>,
-        n_done: u64,
-        n_items: u64,
-    },
-}
-
-/// Brings the data of a backup back to an empty cluster
-#[derive(Args)]
-pub(crate) struct Restore {
-    /// the backup, also packed with gzip; - for standard input
-    #[arg(value_hint = ValueHint::FilePath)]
-    file: String,
-    /// into a cluster with data: replace what the backup has, and keep the rest
-    #[arg(long)]
-    merge: bool,
-    /// for a drill or for staging: restore all webhooks as disabled
-    #[arg(long)]
-    disable_webhooks: bool,
-}
-
-/// What the node does with the lines of a request.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Pass {
-    Check,
-    /// The field is from the check, which has seen the cluster before the first write.
-    Write {
-        keeps_times: bool,
-    },
-}
+use crate::connection::Connection;
 
 /// Brings the data in a file or a pipe back to the cluster. `-` stands for standard input.
 /// Refuses a cluster that has data already, unless `merge`. `spare` is as in [`Source::open`]. Returns what to print.
@@ -88,30 +35,62 @@ pub(crate) async fn run(
     spare: Option<&Path>,
 ) -> Result<String, RestoreError> {
     let source = Source::open(&arguments.file, spare)?;
-    let accounts = accounts::report(
-        &upload(client, &source, &arguments).await?,
-        source.check.has_access(),
-    );
-    let (n_items, left_out) = (source.check.n_items(), source.check.left_out());
-    let secrets = left_out.secrets().map(|secrets| {
-        let webhooks = if left_out.lacks_webhooks() { ", and webhooks with `rollcall webhooks add`" } else { "" };
+    if !arguments.merge {
+        refuse_data(client).await?;
+    }
+    let plan = upload::check(client, &source, &arguments).await?;
+    let mut upload = Upload::new(client, &source, plan, false);
+    let writing = async {
+        upload.send_data().await?;
+        // Before the credentials, which may end the login of this command.
+        let keys = missing_keys(client).await.unwrap_or_default();
+        upload.send_credentials().await.map(|()| keys)
+    };
+    let written = writing.await;
+    let keys = written.map_err(|reason| RestoreError::BrokenOff {
+        reason: Box::new(reason),
+        n_done: upload.n_sent,
+        n_items: source.check.n_items(),
+        flags: match plan.credentials {
+            Credentials::None => "--merge",
+            Credentials::Accounts | Credentials::All => "--merge --with-credentials",
+        },
+    })?;
+    let (n_items, name) = (upload.n_sent, Printable(&source.name));
+    let history = source.check.left_out().history();
+    let accounts = about_credentials(&source, plan, &upload);
+    let sites = unknown_sites(client).await.unwrap_or_default();
+    let bridge = former_bridge(source.check.bridge_to()).unwrap_or_default();
+    let effects = plan.webhooks.report(source.check.guarded(), &upload.report);
+    Ok(format!(
+        "restored {n_items} items from {name}\n{history}{accounts}{keys}{sites}{bridge}{effects}"
+    ))
+}
+
+/// Says which credentials the backup lacks, and what has become of the others.
+fn about_credentials(source: &Source, plan: Plan, upload: &Upload<'_>) -> String {
+    let (guarded, left_out) = (source.check.guarded(), source.check.left_out());
+    let lacking = left_out.secrets().map(|secrets| {
+        let webhooks = if left_out.lacks_webhooks() {
+            ", and webhooks with `rollcall webhooks add`"
+        } else {
+            ""
+        };
         format!(
-            "left out: {secrets}, because the backup was made without --with-hashes. Unless the cluster has them \
+            "left out: {secrets}, because the backup was made without them. Unless the cluster has them \
              already, make new ones with `rollcall users password` and `rollcall tokens add`{webhooks}\n"
         )
     });
-    let (name, history, secrets) = (
-        Printable(&source.name),
-        left_out.history(),
-        secrets.unwrap_or_default(),
-    );
-    let keys = missing_keys(client).await.unwrap_or_default();
-    let sites = unknown_sites(client).await.unwrap_or_default();
-    let bridge = former_bridge(source.check.bridge_to()).unwrap_or_default();
-    let effects = outside_effects::report(source.check.outside_effects(), arguments.disable_webhooks);
-    Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}{accounts}{keys}{sites}{bridge}{effects}"
-    ))
+    let mut report = lacking.unwrap_or_default();
+    report += match plan.credentials {
+        Credentials::None if guarded.n_credentials() > 0 => credentials::LEFT_ALONE,
+        Credentials::Accounts if guarded.n_credentials() > guarded.accounts.len() => {
+            "left out: signing keys and sites, which a node before 0.9.0 does not take\n"
+        }
+        _ => "",
+    };
+    let has_access = plan.credentials != Credentials::None && !guarded.accounts.is_empty();
+    report + &credentials::report(&upload.report, has_access)
 }
 
 /// Says that the backup is from the time of a bridge, which no restore starts.
@@ -163,29 +142,6 @@ async fn unknown_sites(client: &Connection) -> Option<String> {
     })
 }
 
-/// Lets the node check all items, and then write them.
-async fn upload(
-    client: &Connection,
-    source: &Source,
-    arguments: &Restore,
-) -> Result<AccountReport, RestoreError> {
-    if !arguments.merge {
-        refuse_data(client).await?;
-    }
-    let accounts = send_all(client, source, arguments, Pass::Check, &mut 0).await?;
-    let pass = Pass::Write {
-        keeps_times: accounts.keeps_times,
-    };
-    let mut n_done = 0;
-    let sent = send_all(client, source, arguments, pass, &mut n_done).await;
-    sent.map_err(|reason| RestoreError::BrokenOff {
-        reason: Box::new(reason),
-        n_done,
-        n_items: source.check.n_items(),
-    })?;
-    Ok(accounts)
-}
-
 /// Refuses a cluster that has persistent data or operator data. Users do not count: a new cluster has its administrator.
 async fn refuse_data(client: &Connection) -> Result<(), RestoreError> {
     let mut answer = RETRY
@@ -209,58 +165,4 @@ async fn refuse_data(client: &Connection) -> Result<(), RestoreError> {
     Err(RestoreError::HasData(
         String::from_utf8_lossy(second).into_owned(),
     ))
-}
-
-/// Sends all items to the node, many at a time, and counts them.
-async fn send_all(
-    client: &Connection,
-    source: &Source,
-    arguments: &Restore,
-    pass: Pass,
-    n_sent: &mut u64,
-) -> Result<AccountReport, RestoreError> {
-    let mut accounts = AccountReport::default();
-    let what = if pass == Pass::Check {
-        "Checked"
-    } else {
-        "Restored"
-    };
-    let mut progress = Progress::new(what, Some(source.check.n_items()));
-    let (mut items, mut body, mut n_lines) = (source.items()?, Vec::new(), 0);
-    loop {
-        let line = items.next_item()?;
-        if n_lines > 0 && line.as_ref().is_none_or(|line| body.len() + line.len() > REQUEST) {
-            accounts.merge(send(client, &body, pass).await?);
-            *n_sent += n_lines;
-            progress.add(n_lines);
-            (body, n_lines) = (Vec::new(), 0);
-        }
-        let Some(line) = line else {
-            return Ok(accounts);
-        };
-        body.extend(match arguments.disable_webhooks {
-            true => outside_effects::disable_webhook(line).map_err(|_| RestoreError::Changed)?,
-            false => line,
-        });
-        body.push(b'\n');
-        n_lines += 1;
-    }
-}
-
-async fn send(client: &Connection, body: &[u8], pass: Pass) -> Result<AccountReport, RestoreError> {
-    let query = match pass {
-        Pass::Check => [("checkOnly", true), ("reportAccounts", true)],
-        Pass::Write { keeps_times } => [("checkOnly", false), ("keepTimes", keeps_times)],
-    };
-    let send = async || {
-        let request = client
-            .request(Method::POST, PATH)
-            .query(&query)
-            .header(CONTENT_TYPE, LINES)
-            .body(body.to_owned());
-        client.send(request).await
-    };
-    let response = RETRY.run(send).await?.text().await?;
-    // A node before 0.6.0 says `ok` also to a check.
-    Ok(serde_json::from_str(&response).unwrap_or_default())
 }

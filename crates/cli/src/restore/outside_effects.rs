@@ -1,31 +1,64 @@
 //! Keeps a copy of a cluster from calling the webhooks of the original, and says what a restore has set in motion.
 
-use rollcall_domain::backup::item::Item;
-use rollcall_domain::backup::outside_effects::OutsideEffects;
-use rollcall_platform::printable::Printable;
+use std::collections::BTreeSet;
 
-/// Disables the webhook in a line of a backup, if it has one. The node never sees it enabled, whatever its release.
-pub(super) fn disable_webhook(line: Vec<u8>) -> serde_json::Result<Vec<u8>> {
-    let Item::Webhook(mut webhook) = Item::from_line(&line)? else {
-        return Ok(line);
-    };
-    webhook.enabled = false;
-    serde_json::to_vec(&Item::Webhook(webhook))
+use rollcall_domain::backup::guarded_items::GuardedItems;
+use rollcall_domain::backup::item::Item;
+use rollcall_domain::backup::restore_report::RestoreReport;
+use rollcall_domain::backup::webhook_item::WebhookItem;
+use rollcall_platform::printable::Printable;
+use smol_str::SmolStr;
+
+/// What becomes of the enabled webhooks of a backup.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Webhooks {
+    /// The node disables them, and reports that until an administrator decides.
+    Held,
+    Enabled,
+    /// The node never sees them enabled, whatever its release.
+    Disabled,
 }
 
-/// The lines for the report of a restore.
-pub(super) fn report(effects: &OutsideEffects, disables_webhooks: bool) -> String {
-    let names = Printable(effects.webhooks.join(", "));
-    let mut report = match disables_webhooks {
-        _ if effects.webhooks.is_empty() => String::new(),
-        true => format!("webhooks left off: {names}. `rollcall webhooks enable NAME` switches one on\n"),
-        false => format!(
-            "webhooks switched on: {names}. If this cluster is a copy, run `rollcall webhooks disable NAME` now, and next time \
-             restore with --disable-webhooks\n"
-        ),
-    };
-    if disables_webhooks && effects.has_health_checks {
-        report += "health checks can still reach the addresses in the backup, unless health_check_networks excludes them\n";
+impl Webhooks {
+    /// The items to send.
+    pub(super) fn items(self, saved: &GuardedItems) -> Vec<Item> {
+        let item = |webhook: &WebhookItem| WebhookItem {
+            enabled: webhook.enabled && self != Webhooks::Disabled,
+            ..webhook.clone()
+        };
+        saved.webhooks.iter().map(item).map(Item::Webhook).collect()
     }
-    report
+
+    /// The lines for the report of a restore.
+    pub(super) fn report(self, saved: &GuardedItems, done: &RestoreReport) -> String {
+        let enabled = saved.webhooks.iter().filter(|webhook| webhook.enabled);
+        let enabled = enabled.map(|webhook| SmolStr::new(&webhook.name)).collect();
+        let off = |names| {
+            line(
+                "left off",
+                names,
+                "`rollcall webhooks enable NAME` switches one on",
+            )
+        };
+        let mut report = match self {
+            Webhooks::Held => {
+                let advice = "The cluster has its own of these names; --enable-webhooks replaces them";
+                off(&done.held_webhooks) + &line("left alone", &done.kept_webhooks, advice)
+            }
+            Webhooks::Enabled => line("switched on", &enabled, "They send from now on"),
+            Webhooks::Disabled => off(&enabled),
+        };
+        if self != Webhooks::Enabled && saved.has_health_checks {
+            report += "health checks reach the addresses in the backup, unless health_check_networks excludes them\n";
+        }
+        report
+    }
+}
+
+fn line(state: &str, names: &BTreeSet<SmolStr>, advice: &str) -> String {
+    if names.is_empty() {
+        return String::new();
+    }
+    let names: Vec<&str> = names.iter().map(SmolStr::as_str).collect();
+    format!("webhooks {state}: {}. {advice}\n", Printable(names.join(", ")))
 }

@@ -181,6 +181,7 @@ fn level_of_users(command: &users::Command) -> u8 {
         },
         users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
         users::Command::Bind { .. } => 6,
+        users::Command::Reinstate(_) => 12,
     }
 }
 

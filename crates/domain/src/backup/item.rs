@@ -3,6 +3,7 @@
 use rollcall_consensus::parts::baselines::{Baseline, Owner};
 use rollcall_consensus::parts::configurations::Key;
 use rollcall_consensus::parts::fallbacks;
+use rollcall_consensus::parts::users::Secret;
 use rollcall_core::registry::{
     ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
     ServiceSettings, VersionedValue,
@@ -15,9 +16,11 @@ use smol_str::SmolStr;
 use crate::backup::baseline_item::BaselineItem;
 use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::fallback_item::FallbackItem;
+use crate::backup::names::{ServiceName, address, cluster, namespace, row};
 use crate::backup::pairs;
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::secret_item::SecretItem;
+use crate::backup::site_item::SiteItem;
 use crate::backup::webhook_item::WebhookItem;
 use crate::configs::draft::Draft;
 use crate::import::namespaces;
@@ -63,6 +66,10 @@ pub enum Item {
     Secret(Box<SecretItem>),
     /// A fallback rule.
     Fallback(FallbackItem),
+    /// The generated keys for the tokens of users, the one that signs first.
+    TokenKeys(Vec<Secret>),
+    /// A site with its token.
+    Site(Box<SiteItem>),
 }
 
 /// An item in the form of the registry.
@@ -92,6 +99,10 @@ pub enum Known {
     Secret(Box<SecretItem>),
     /// A fallback rule.
     Fallback(fallbacks::Key, fallbacks::Rule),
+    /// The generated keys for the tokens of users.
+    TokenKeys(Vec<Secret>),
+    /// A site with its token.
+    Site(Box<SiteItem>),
 }
 
 impl Item {
@@ -203,6 +214,8 @@ impl Item {
             Item::Override(item) => return Ok(item.known()?),
             Item::Access(item) => return Ok(Known::Access(item)),
             Item::Webhook(item) => return Ok(Known::Webhook(item)),
+            Item::TokenKeys(keys) => return Ok(Known::TokenKeys(keys)),
+            Item::Site(item) => return Ok(Known::Site(item)),
             Item::Rollout(item) => return Ok(Known::Rollout(item)),
             Item::Secret(item) => return Ok(Known::Secret(item)),
             Item::Rule(item) => return Ok(Known::Rule(item)),
@@ -417,78 +430,6 @@ pub struct ServiceGuardItem {
 pub struct SwitchItem {
     name: SmolStr,
     value: SmolStr,
-}
-
-/// Names a service.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ServiceName {
-    namespace: SmolStr,
-    group: SmolStr,
-    name: SmolStr,
-}
-
-impl From<&ServiceKey> for ServiceName {
-    fn from(key: &ServiceKey) -> Self {
-        ServiceName {
-            namespace: key.namespace().into(),
-            group: key.group().into(),
-            name: key.name().into(),
-        }
-    }
-}
-
-impl ServiceName {
-    fn key(&self) -> Result<ServiceKey, Violation> {
-        limits::check_namespace(&self.namespace)?;
-        limits::check_group(&self.group)?;
-        limits::check_service_name(filled("serviceName", &self.name)?)?;
-        Ok(ServiceKey::new(&self.namespace, &self.group, &self.name))
-    }
-
-    /// The end of a bridge of 0.2.0 has stored settings for any name that Nacos had.
-    fn key_of_settings(&self) -> Result<ServiceKey, Violation> {
-        let name = stored_name("serviceName", &self.name)?;
-        limits::check_namespace(&self.namespace)?;
-        Ok(ServiceKey::new(&self.namespace, &self.group, name))
-    }
-}
-
-fn filled<'a>(param: &'static str, text: &'a str) -> Result<&'a str, Violation> {
-    match text.trim() {
-        "" => Err(Violation::Blank { param }),
-        _ => Ok(text),
-    }
-}
-
-fn namespace(id: SmolStr) -> Result<SmolStr, Violation> {
-    limits::check_namespace(filled("namespaceId", &id)?)?;
-    Ok(id)
-}
-
-fn stored_name<'a>(param: &'static str, text: &'a str) -> Result<&'a str, Violation> {
-    match text.contains(char::is_control) {
-        true => Err(Violation::IllegalCharacter { param }),
-        false => filled(param, text),
-    }
-}
-
-fn cluster(name: SmolStr) -> Result<SmolStr, Violation> {
-    stored_name("cluster", &name)?;
-    Ok(name)
-}
-
-fn address(ip: SmolStr) -> Result<SmolStr, Violation> {
-    limits::check_ip(filled("ip", &ip)?)?;
-    Ok(ip)
-}
-
-fn row(ip: SmolStr, port: u16, name: SmolStr) -> Result<RowKey, Violation> {
-    Ok(RowKey {
-        ip: address(ip)?,
-        port,
-        cluster: cluster(name)?,
-    })
 }
 
 fn guard(millis: u64) -> Record {

@@ -10,6 +10,7 @@ pub struct LeftOut {
     /// `None` when the first line does not say.
     pub(super) n_machine_tokens: Option<u64>,
     pub(super) n_webhooks: u64,
+    pub(super) n_sites: u64,
     has_configurations: bool,
 }
 
@@ -26,7 +27,7 @@ impl LeftOut {
         }
     }
 
-    /// Names the passwords, machine tokens and webhooks that a backup with hashes would have, if there are any.
+    /// Names the passwords, machine tokens, sites and webhooks that a backup with credentials would have, if there are any.
     pub fn secrets(&self) -> Option<String> {
         let counted = |n: u64, what: &str| match n {
             0 => None,
@@ -41,6 +42,7 @@ impl LeftOut {
         let parts: Vec<String> = passwords
             .into_iter()
             .chain(tokens)
+            .chain(counted(self.n_sites, "site"))
             .chain(counted(self.n_webhooks, "webhook"))
             .collect();
         (!parts.is_empty()).then(|| parts.join(" and "))

@@ -4,23 +4,27 @@
 //! |---|---|
 //! | `item.rs`, `configuration_item.rs`, `webhook_item.rs` | what a line says about an instance, a setting, a configuration or a webhook |
 //! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs`, `fallback_item.rs` | the same for a rule, a proposal, a baseline, a secret or a fallback |
+//! | `site_item.rs` | the same for a site |
+//! | `names.rs` | the checks of names and addresses in these |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
-//! | `account_report.rs` | what a restore does to users and machine tokens |
-//! | `outside_effects.rs` | what makes a restored cluster send requests to other systems |
+//! | `restore_report.rs` | what a restore does to credentials and webhooks |
+//! | `guarded_items.rs` | the items that give access, or make a restored cluster send requests to other systems |
 //!
 //! **Every later version reads all earlier files.**
 
-pub mod account_report;
 pub mod baseline_item;
 pub mod configuration_item;
 pub mod fallback_item;
+pub mod guarded_items;
 pub mod item;
 mod left_out;
-pub mod outside_effects;
+mod names;
 mod pairs;
+pub mod restore_report;
 pub mod review_items;
 pub mod secret_item;
+pub mod site_item;
 pub mod webhook_item;
 pub mod whole_file;
 

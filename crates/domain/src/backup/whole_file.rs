@@ -6,20 +6,41 @@ use rollcall_wire::json;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::backup::guarded_items::GuardedItems;
 use crate::backup::item::Item;
 use crate::backup::left_out::LeftOut;
-use crate::backup::outside_effects::OutsideEffects;
 
 /// Name of the form, in the first line.
 const FORMAT: &str = "rollcall-backup";
-/// The newest form, which has the times of accounts. All forms from 1 to this one are read.
-const VERSION: u32 = 2;
-/// The form of a backup without these times. All releases read it.
-const VERSION_WITHOUT_TIMES: u32 = 1;
+/// The newest form. All forms from 1 to this one are read.
+const VERSION: u32 = Form::WithKeys as u32;
 /// How the last line begins.
 const END: &[u8] = b"{\"end\":";
 /// Longest line, in bytes. An item within the limits of a node is shorter.
 const LINE_MAX: usize = 64 << 20;
+
+/// The version of a file. A backup has the lowest one that can hold its items, so that earlier releases read it if they can.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Form {
+    /// All releases read it.
+    #[default]
+    Plain = 1,
+    /// Accounts have their times. Since 0.6.0.
+    WithTimes = 2,
+    /// Also has signing keys and sites. Since 0.9.0.
+    WithKeys = 3,
+}
+
+/// The numbers of what a backup leaves out, for its first line.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Omitted {
+    /// `None` unless the backup has the other accounts.
+    pub n_machine_tokens: Option<u64>,
+    /// Webhooks.
+    pub n_webhooks: u64,
+    /// Sites.
+    pub n_sites: u64,
+}
 
 /// The first line.
 #[derive(Debug, Serialize, Deserialize)]
@@ -37,6 +58,9 @@ struct Head {
     /// Only in a backup without hashes, of a cluster with webhooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     webhooks_left_out: Option<u64>,
+    /// Only in a backup without keys, of a cluster with sites.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sites_left_out: Option<u64>,
     /// The nodes of Nacos, while a bridge runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     bridge_to: Vec<String>,
@@ -112,15 +136,15 @@ fn hex(hash: &Sha256) -> String {
 #[derive(Debug, Default)]
 pub struct Writer {
     sum: Sum,
-    has_times: bool,
+    form: Form,
     bridge_to: Vec<String>,
 }
 
 impl Writer {
-    /// Begins a backup whose accounts have their times, or lack them.
-    pub fn new(has_times: bool) -> Self {
+    /// Begins a backup of this form.
+    pub fn new(form: Form) -> Self {
         Writer {
-            has_times,
+            form,
             ..Writer::default()
         }
     }
@@ -132,30 +156,16 @@ impl Writer {
     }
 
     /// The first line. `time` is a text for people.
-    pub fn head(&mut self, time: String, cluster: &str) -> Vec<u8> {
-        self.head_without(time, cluster, None, 0)
-    }
-
-    /// The first line of a backup that leaves out these numbers of machine tokens and webhooks.
-    pub fn head_without(
-        &mut self,
-        time: String,
-        cluster: &str,
-        n_machine_tokens: Option<u64>,
-        n_webhooks: u64,
-    ) -> Vec<u8> {
+    pub fn head(&mut self, time: String, cluster: &str, omitted: Omitted) -> Vec<u8> {
         let mut out = Vec::new();
         let head = Head {
             format: FORMAT.into(),
-            version: if self.has_times {
-                VERSION
-            } else {
-                VERSION_WITHOUT_TIMES
-            },
+            version: self.form as u32,
             time,
             cluster: cluster.into(),
-            machine_tokens_left_out: n_machine_tokens,
-            webhooks_left_out: Some(n_webhooks).filter(|n| *n > 0),
+            machine_tokens_left_out: omitted.n_machine_tokens,
+            webhooks_left_out: Some(omitted.n_webhooks).filter(|n| *n > 0),
+            sites_left_out: Some(omitted.n_sites).filter(|n| *n > 0),
             bridge_to: self.bridge_to.clone(),
         };
         self.add(&mut out, &head);
@@ -197,8 +207,8 @@ pub struct Check {
     is_after_cr: bool,
     is_whole: bool,
     left_out: LeftOut,
-    outside_effects: OutsideEffects,
-    has_access: bool,
+    guarded: GuardedItems,
+    version: u32,
     bridge_to: Vec<String>,
 }
 
@@ -246,14 +256,14 @@ impl Check {
         self.sum.lines.saturating_sub(1)
     }
 
-    /// What the backup sets in motion, as far as it is read.
-    pub fn outside_effects(&self) -> &OutsideEffects {
-        &self.outside_effects
+    /// The credentials and webhooks of the backup, as far as it is read.
+    pub fn guarded(&self) -> &GuardedItems {
+        &self.guarded
     }
 
-    /// True when the backup has accounts or permissions.
-    pub fn has_access(&self) -> bool {
-        self.has_access
+    /// True when the backup has the signing keys and the sites of its cluster, if that had any.
+    pub fn has_keys(&self) -> bool {
+        self.version >= Form::WithKeys as u32
     }
 
     /// The nodes of the Nacos to which a bridge ran at the time of the backup; empty if none did.
@@ -282,9 +292,8 @@ impl Check {
             return Ok(());
         } else {
             let item = Item::from_line(line).map_err(|error| self.wrong(error))?;
-            self.has_access |= matches!(item, Item::Access(_));
             self.left_out.take(&item);
-            self.outside_effects.take(&item);
+            self.guarded.take(self.n_items(), item);
         }
         if self.as_saved.is_some() || saved.strip_suffix(b"\n") != Some(line) {
             self.add_as_saved(saved);
@@ -303,7 +312,9 @@ impl Check {
         let head: Head = serde_json::from_slice(line).map_err(|_| Fault::Other)?;
         self.left_out.n_machine_tokens = head.machine_tokens_left_out;
         self.left_out.n_webhooks = head.webhooks_left_out.unwrap_or_default();
+        self.left_out.n_sites = head.sites_left_out.unwrap_or_default();
         self.bridge_to = head.bridge_to;
+        self.version = head.version;
         match head.version {
             _ if head.format != FORMAT => Err(Fault::Other),
             0 => Err(Fault::Other),
@@ -362,7 +373,11 @@ mod tests {
         assert_eq!(check(FORM_1), Ok(10));
         let lines: Vec<_> = FORM_1.split_inclusive(|byte| *byte == b'\n').collect();
         let mut writer = Writer::default();
-        let mut out = writer.head("2026-11-30T00:48:49.580+00:00".into(), "rollcall");
+        let mut out = writer.head(
+            "2026-11-30T00:48:49.580+00:00".into(),
+            "rollcall",
+            Omitted::default(),
+        );
         for line in &lines[1..11] {
             let item: Item = serde_json::from_slice(line).unwrap();
             item.clone().known(&Limits::default()).unwrap();
@@ -423,8 +438,8 @@ mod tests {
         assert_eq!(check(b"a,b,c\n"), Err(Fault::Other));
         assert_eq!(check(b"a,b,c"), Err(Fault::Other));
         assert_eq!(
-            check(b"{\"format\":\"rollcall-backup\",\"version\":3}\n"),
-            Err(Fault::Newer(3))
+            check(b"{\"format\":\"rollcall-backup\",\"version\":4}\n"),
+            Err(Fault::Newer(4))
         );
         let endless = vec![b' '; LINE_MAX + 1];
         assert!(matches!(check(&endless), Err(Fault::Line { number: 1, .. })));

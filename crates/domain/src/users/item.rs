@@ -44,7 +44,7 @@ pub enum UserItem {
 }
 
 impl UserItem {
-    /// A row with its hash. The keys of tokens never leave the store.
+    /// A row with its hash. `None` for the keys of tokens, which are no account.
     pub fn with_hashes(row: Row) -> Option<Self> {
         match row {
             Row::User(user) => Some(UserItem::User {

@@ -284,7 +284,7 @@ impl OperatorDataFile {
         self.shared.is_lost.load(Ordering::Relaxed).then(|| {
             format!(
                 "{} was deleted or moved while this node runs, so it loses its operator settings when it stops. Run \
-                 `rollcall backup --with-hashes FILE` here, and restart the node. It gets the settings from a running member; \
+                 `rollcall backup FILE` here, and restart the node. It gets the settings from a running member; \
                  without one, run `rollcall restore --merge FILE`",
                 self.path.display()
             )

@@ -5,8 +5,7 @@ use axum::body::Body;
 use futures_util::stream;
 use http::StatusCode;
 use rollcall_api_types::ErrorCode;
-use rollcall_app::backup::accounts::AccountRestore;
-use rollcall_app::backup::restore::{Restore, RestoreError};
+use rollcall_app::backup::restore::{Restore, RestoreError, RestoreOptions};
 use rollcall_app::backup::save::{Backup, BackupError, SavedUsers};
 use rollcall_node::error::NodeError;
 use tracing::warn;
@@ -19,29 +18,38 @@ use crate::status_codes::HttpFailure;
 
 handlers! {
     SAVE: waits save -> Lines, "Returns persistent data and settings of operators as the lines of a backup",
-        optional "withUsers withHashes withTimes withConfigurations";
+        optional "withUsers withHashes withTimes withKeys withConfigurations";
     RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines",
-        optional "checkOnly keepTimes reportAccounts";
+        optional "checkOnly withCredentials keepTimes enableWebhooks reportAccounts";
 }
 
 /// Largest part of a refused line in an error, in characters.
 const SHOWN: usize = 200;
 /// The ends of the names of fields with secrets. An error shows a line only up to the first of them.
-const SECRET_FIELDS: [&str; 2] = ["Hash\"", "\"definition\""];
+const SECRET_FIELDS: [&str; 4] = ["Hash\"", "\"definition\"", "\"tokenKeys\"", "\"token\""];
 
 /// GET: all data as the lines of a backup. The persistent data are those of one moment.
 ///
 /// # Errors
 /// 503 during another backup, and while this node has not received all data.
 async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let (with_users, with_hashes) = (
-        params.choice("withUsers", true)?,
-        params.choice("withHashes", false)?,
-    );
+    // A caller that names `withHashes` gets only what it names, because earlier command lines refuse the later forms.
+    let is_whole = params.get("withHashes").is_none();
+    let choices = [
+        ("withUsers", true, SavedUsers::WithoutHashes),
+        ("withHashes", true, SavedUsers::WithHashes),
+        ("withTimes", is_whole, SavedUsers::WithTimes),
+        ("withKeys", is_whole, SavedUsers::WithKeys),
+    ];
+    let (mut wanted, mut has_all_before) = (SavedUsers::None, true);
+    for (name, default, saved) in choices {
+        has_all_before &= params.choice(name, default)?;
+        if has_all_before {
+            wanted = saved;
+        }
+    }
     let with_configurations = params.choice("withConfigurations", true)?;
-    // Only on request, because earlier command lines refuse that form.
-    let with_times = params.choice("withTimes", false)?;
-    let backup = begin(app, with_users, with_hashes, with_times).await?;
+    let backup = begin(app, wanted).await?;
     Ok(Reply::Lines(body(match with_configurations {
         true => backup,
         false => backup.without_configurations(),
@@ -52,22 +60,11 @@ async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`save`].
-pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Body, HttpFailure> {
-    Ok(body(begin(app, with_users, with_hashes, true).await?))
+pub(crate) async fn lines(app: &HttpApp, wanted: SavedUsers) -> Result<Body, HttpFailure> {
+    Ok(body(begin(app, wanted).await?))
 }
 
-async fn begin(
-    app: &HttpApp,
-    with_users: bool,
-    with_hashes: bool,
-    with_times: bool,
-) -> Result<Backup, HttpFailure> {
-    let wanted = match (with_users, with_hashes) {
-        (false, _) => SavedUsers::None,
-        (true, false) => SavedUsers::WithoutHashes,
-        (true, true) if with_times => SavedUsers::WithTimes,
-        (true, true) => SavedUsers::WithHashes,
-    };
+async fn begin(app: &HttpApp, wanted: SavedUsers) -> Result<Backup, HttpFailure> {
     let begun = Backup::begin(app.application(), &app.settings().cluster_name, wanted).await;
     begun.map_err(|error| match error {
         BackupError::Refused(error) => error.into(),
@@ -89,10 +86,10 @@ fn body(backup: Backup) -> Body {
 }
 
 /// POST: takes items of a backup back, in `lines`. Replaces what has the same name, and keeps the rest. With
-/// `checkOnly=true`, changes nothing. With `reportAccounts=true`, responds with what the lines do to accounts.
+/// `checkOnly=true`, changes nothing. With `reportAccounts=true`, responds with what the lines do to accounts and webhooks.
 ///
 /// # Errors
-/// 400 with the first line that breaks a rule; then nothing has changed. 503 when the store does not take a write; then
+/// 400 with the first line that breaks a rule, or 409 for credentials that need consent; then nothing has changed. 503 when the store does not take a write; then
 /// some items may be written, and the same request may come again.
 async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let lines = match params.body().as_ref() {
@@ -100,8 +97,12 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         body => std::str::from_utf8(body).map_err(|error| HttpFailure::invalid(error.to_string()))?,
     };
     let lines = lines.lines();
-    let is_check = params.choice("checkOnly", false)?;
-    let keeps_times = params.choice("keepTimes", false)?;
+    let options = RestoreOptions {
+        is_check: params.choice("checkOnly", false)?,
+        with_credentials: params.choice("withCredentials", false)?,
+        keeps_times: params.choice("keepTimes", false)?,
+        enables_webhooks: params.choice("enableWebhooks", false)?,
+    };
     let wants_report = params.choice("reportAccounts", false)?;
     let restore = Restore(app.application());
     let known = lines.map(|line| {
@@ -116,15 +117,11 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             })
     });
     let known: Vec<_> = known.collect::<Result<_, _>>()?;
-    if is_check && !wants_report {
-        return Ok(Reply::done(params.api()));
-    }
-    let accounts = AccountRestore::begin(app.application(), &known, keeps_times).await?;
-    let report = wants_report.then(|| accounts.report(&known));
-    if !is_check {
-        restore.write_part(known, &accounts).await?;
-    }
-    Ok(report.map_or_else(|| Reply::done(params.api()), |report| Reply::bare(&report)))
+    let report = restore.write_part(known, options).await?;
+    Ok(match wants_report {
+        true => Reply::bare(&report),
+        false => Reply::done(params.api()),
+    })
 }
 
 fn unavailable(text: impl Into<String>) -> HttpFailure {
@@ -135,6 +132,7 @@ impl From<RestoreError> for HttpFailure {
     fn from(error: RestoreError) -> Self {
         match error {
             RestoreError::Json(_) | RestoreError::NoStore(_) => Self::invalid(error.to_string()),
+            RestoreError::HasCredentials => Self::text(StatusCode::CONFLICT, error.to_string()),
             RestoreError::Node(NodeError::NotStored(reason)) => unavailable(reason),
             RestoreError::Node(error) => error.into(),
             RestoreError::User(error) => error.into(),

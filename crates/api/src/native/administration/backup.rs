@@ -2,6 +2,7 @@
 
 use rollcall_api_types::Time;
 use rollcall_api_types::administration::DownloadBackup;
+use rollcall_app::backup::save::SavedUsers;
 use rollcall_node::{Subject, Verb};
 
 use crate::http::rollcall::backup;
@@ -17,12 +18,12 @@ pub(super) fn rows() -> Vec<Row> {
 
 async fn download(request: Request<DownloadBackup>) -> Result<Download, Failure> {
     let Request { app, query, .. } = request;
-    let body = backup::lines(
-        &app,
-        query.with_users.unwrap_or(true),
-        query.with_hashes.unwrap_or(false),
-    )
-    .await?;
+    let wanted = match (query.with_users, query.with_hashes) {
+        (Some(false), _) => SavedUsers::None,
+        (_, Some(false)) => SavedUsers::WithoutHashes,
+        _ => SavedUsers::WithKeys,
+    };
+    let body = backup::lines(&app, wanted).await?;
     let day = Time(app.exec().now().wall.0).to_string();
     Ok(Download {
         file_name: format!("{}-{day:.10}.jsonl", app.settings().cluster_name),

@@ -11,7 +11,7 @@ mod vouching;
 
 pub use files::{save_lists, save_lists_in};
 pub(crate) use polling::follow_rows;
-pub(crate) use probing::{check_url, probe};
+pub(crate) use probing::{check_url, is_this_cluster, probe};
 pub use responses::{Accepted, EncodedLists, respond_to_poll, respond_to_reader};
 pub(crate) use source::shown_state;
 pub(crate) use vouching::GraceLeft;

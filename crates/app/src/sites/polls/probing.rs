@@ -90,6 +90,25 @@ pub(crate) async fn probe(app: &Application, site: &Site) -> Result<Vec<FailedUr
     Ok(failed)
 }
 
+/// True when a URL of the site is known to lead to this cluster.
+pub(crate) async fn is_this_cluster(app: &Application, site: &Site) -> bool {
+    if check_not_member(app, &site.urls).is_err() {
+        return true;
+    }
+    let (Ok(requester), Some(namespace)) = (Requester::new(app, site, LIMITS).await, site.namespaces.first())
+    else {
+        return false;
+    };
+    let (request, mut probes) = (probe_request(), Vec::new());
+    for url in &site.urls {
+        probes.push(requester.send(url, namespace, &request, false, None));
+    }
+    let results = join_all(probes).await;
+    results
+        .iter()
+        .any(|result| matches!(result, Err(RequestFailure::Response(PollError::ThisCluster))))
+}
+
 /// With logins, a member refuses the site's token before it says who it is.
 fn check_not_member(app: &Application, urls: &[String]) -> Result<(), ApiError> {
     let exec = app.executor();

@@ -16,6 +16,8 @@ impl Document for Definition {
             filter,
             prefix: _,
             language,
+            // Earlier releases see a disabled webhook, and drop the field when they change it.
+            is_held: _,
         } = self;
         let of_language = match language {
             WebhookLanguage::English => ANY_LEVEL,

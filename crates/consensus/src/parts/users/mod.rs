@@ -52,6 +52,8 @@ pub enum Command {
         /// When a new user is created, in milliseconds since 1970.
         time: u64,
     },
+    /// Writes a user of a backup with its times, in place of a present one of that name. So its tokens are valid again.
+    Reinstate(User),
 }
 
 /// A change of a user.
@@ -112,9 +114,9 @@ impl Command {
         match self {
             Command::Add(row) | Command::Restore(row) => row.key(),
             Command::Remove(key) => key.clone(),
-            Command::Edit(name, _) | Command::FirstAdministrator(User { name, .. }) => {
-                Key::User(name.clone())
-            }
+            Command::Edit(name, _)
+            | Command::FirstAdministrator(User { name, .. })
+            | Command::Reinstate(User { name, .. }) => Key::User(name.clone()),
             Command::RotateKey(_) => Key::TokenKeys,
             Command::Link(user, _) | Command::Bind { user, .. } => Key::External(user.name.clone()),
             Command::PutMachine { machine, .. } => Key::Machine(machine.name.clone()),
@@ -181,7 +183,7 @@ impl Command {
             (Command::FirstAdministrator(user) | Command::Restore(Row::User(user)), Some(Row::User(old))) => {
                 Some(Row::User(replaced(old, user)))
             }
-            (Command::FirstAdministrator(user), _) => Some(Row::User(user)),
+            (Command::FirstAdministrator(user) | Command::Reinstate(user), _) => Some(Row::User(user)),
             (Command::RotateKey(new), Some(Row::TokenKeys(keys))) => {
                 Some(Row::TokenKeys([new].into_iter().chain(keys).take(2).collect()))
             }

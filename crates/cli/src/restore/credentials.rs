@@ -1,13 +1,17 @@
-//! Says which accounts a restore has brought back, and what the operator must do about them.
+//! Says which credentials a restore has brought back, and what the operator must do about them.
 
 use std::collections::BTreeSet;
 
-use rollcall_domain::backup::account_report::AccountReport;
+use rollcall_domain::backup::restore_report::RestoreReport;
 use rollcall_platform::printable::Printable;
 use smol_str::SmolStr;
 
-/// The lines for the report of a restore. `has_access`: the backup has accounts or permissions.
-pub(super) fn report(accounts: &AccountReport, has_access: bool) -> String {
+/// The line for a restore that has not written the credentials of its backup.
+pub(super) const LEFT_ALONE: &str = "left alone: accounts, permissions, signing keys and sites, because the cluster has its own. \
+    --merge --with-credentials restores them too, also those that were revoked since the backup\n";
+
+/// The lines for a restore that has. `has_access`: the backup has accounts or permissions.
+pub(super) fn report(accounts: &RestoreReport, has_access: bool) -> String {
     let mut report = line("brought back users", &accounts.users);
     report += &line("brought back machine tokens", &accounts.machine_tokens);
     if has_access {

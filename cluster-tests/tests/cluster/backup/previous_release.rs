@@ -1,0 +1,74 @@
+//! The command line of 0.8.0 at a node of today, and the reverse.
+
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+use cluster_tests::earlier_release::program_of;
+use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::{Cluster, Node, binary};
+
+/// Returns whether the command has succeeded, and all that it has printed.
+async fn run(program: &Path, node: &Node, line: &str) -> Result<(bool, String)> {
+    let (mut command, address) = (binary::command_of(program), node.http_address());
+    command
+        .args(line.split(' '))
+        .args([
+            "--bind",
+            &address.ip().to_string(),
+            "--port",
+            &address.port().to_string(),
+        ])
+        .args(["--operator-token-file", TOKEN_FILE])
+        .current_dir(node.dir());
+    let output = binary::output(command).await?;
+    let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+    Ok((output.status.success(), printed))
+}
+
+async fn shows(program: &Path, node: &Node, line: &str, text: &str) -> Result<()> {
+    let (is_done, printed) = run(program, node, line).await?;
+    ensure!(is_done && printed.contains(text), "{line}: {printed}");
+    Ok(())
+}
+
+async fn node_of(program: &Path) -> Cluster {
+    let cluster = Cluster::builder(1).with_login().hold_back(0).launch();
+    cluster.node(0).use_program(program);
+    cluster.node(0).start();
+    cluster.ready().await;
+    cluster
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn each_command_line_saves_and_restores_at_a_node_of_the_other_release() -> Result<()> {
+    let (old, new) = (program_of("PREVIOUS")?, binary::rollcall());
+    let clusters = tokio::join!(node_of(new), node_of(new), node_of(&old));
+    let [source, of_today, of_0_8] = [&clusters.0, &clusters.1, &clusters.2].map(|it| it.node(0));
+    source.operator().add_user("app", &[("public:*:*", "r")]).await?;
+    shows(new, source, "webhooks add chat http://127.0.0.1:1/", "").await?;
+    let restore = |file| format!("restore {}", source.dir().join(file).display());
+
+    shows(&old, source, "backup --with-hashes by-old", "saved").await?;
+    shows(&old, of_today, &restore("by-old"), "restored").await?;
+    of_today.http().token_of("app").await?;
+    shows(new, of_today, "status --json", "webhooksHeld").await?;
+    let (is_done, printed) = run(&old, source, "restore --merge by-old").await?;
+    ensure!(!is_done && printed.contains("revoked rights"), "{printed}");
+
+    shows(new, source, "backup by-new", "saved").await?;
+    let line = restore("by-new");
+    let (is_done, printed) = run(new, of_0_8, &line).await?;
+    let texts = [
+        "left out: signing keys",
+        "webhooks left off: chat",
+        "password of: app",
+    ];
+    ensure!(
+        is_done && texts.iter().all(|text| printed.contains(text)),
+        "{printed}"
+    );
+    of_0_8.http().token_of("app").await?;
+    shows(new, of_0_8, "backup saved", "left out: signing keys").await?;
+    shows(new, of_0_8, "restore --merge saved", "left alone: accounts").await
+}

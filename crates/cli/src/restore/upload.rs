@@ -1,0 +1,193 @@
+//! Sends the items of a backup to a node: first to check all, then to write them.
+//!
+//! Credentials are written last. So applications that log in never meet a half-filled cluster, and a new password of the
+//! administrator who runs the restore does not interrupt it.
+
+use reqwest::Method;
+use reqwest::header::CONTENT_TYPE;
+use rollcall_domain::backup::item::Item;
+use rollcall_domain::backup::restore_report::RestoreReport;
+use rollcall_domain::backup::{LINES, PATH};
+
+use super::arguments::Restore;
+use super::error::RestoreError;
+use super::outside_effects::Webhooks;
+use super::source::Source;
+use crate::backup::RETRY;
+use crate::connection::Connection;
+use crate::progress::Progress;
+
+/// Largest length of a request with several lines, in bytes. A longer line travels alone.
+const REQUEST: usize = 400 << 10;
+
+/// Which credentials of a backup are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Credentials {
+    All,
+    /// A node before 0.9.0 takes no signing keys and no sites.
+    Accounts,
+    None,
+}
+
+/// What a restore writes. The check decides that, because it sees the cluster before the first write.
+#[derive(Clone, Copy)]
+pub(super) struct Plan {
+    pub(super) credentials: Credentials,
+    pub(super) webhooks: Webhooks,
+    keeps_times: bool,
+}
+
+/// One pass over the items.
+pub(super) struct Upload<'a> {
+    client: &'a Connection,
+    source: &'a Source,
+    plan: Plan,
+    is_check: bool,
+    progress: Progress,
+    pub(super) n_sent: u64,
+    pub(super) report: RestoreReport,
+}
+
+/// Lets the node check all items, and decides which to write.
+pub(super) async fn check(
+    client: &Connection,
+    source: &Source,
+    arguments: &Restore,
+) -> Result<Plan, RestoreError> {
+    let plan = Plan {
+        credentials: Credentials::Accounts,
+        webhooks: arguments.webhooks(),
+        keeps_times: false,
+    };
+    let mut check = Upload::new(client, source, plan, true);
+    check.send_data().await?;
+    check.send_credentials().await?;
+    let is_older_node = check.n_sent > 0 && check.report.shares_credentials.is_none();
+    if !is_older_node {
+        let guarded = source.check.guarded();
+        check
+            .send_items(guarded.token_keys.iter().chain(&guarded.sites), None)
+            .await?;
+    }
+    // Without `--merge` the cluster has no data, and accounts that the backup does not know were made for the restore.
+    let is_rebuilt =
+        check.report.shares_credentials != Some(true) && (check.report.keeps_times || !arguments.merge);
+    Ok(Plan {
+        credentials: match is_rebuilt || arguments.with_credentials {
+            true if is_older_node => Credentials::Accounts,
+            true => Credentials::All,
+            false => Credentials::None,
+        },
+        webhooks: match plan.webhooks {
+            Webhooks::Held if is_older_node => Webhooks::Disabled,
+            webhooks => webhooks,
+        },
+        keeps_times: check.report.keeps_times || (is_rebuilt && !is_older_node),
+    })
+}
+
+impl<'a> Upload<'a> {
+    pub(super) fn new(client: &'a Connection, source: &'a Source, plan: Plan, is_check: bool) -> Self {
+        let what = if is_check { "Checked" } else { "Restored" };
+        Upload {
+            client,
+            source,
+            plan,
+            is_check,
+            progress: Progress::new(what, Some(source.check.n_items())),
+            n_sent: 0,
+            report: RestoreReport::default(),
+        }
+    }
+
+    /// Sends all but the credentials, the webhooks last.
+    pub(super) async fn send_data(&mut self) -> Result<(), RestoreError> {
+        let source = self.source;
+        let (guarded, mut items, mut place) = (source.check.guarded(), source.items()?, 0);
+        let next = || loop {
+            let line = items.next_item()?;
+            place += 1;
+            if line.is_none() || !guarded.places.contains(&(place - 1)) {
+                return Ok(line);
+            }
+        };
+        self.send_lines(next, &[]).await?;
+        self.send_items(&self.plan.webhooks.items(guarded), None).await
+    }
+
+    /// Sends the credentials that the plan names.
+    pub(super) async fn send_credentials(&mut self) -> Result<(), RestoreError> {
+        let guarded = self.source.check.guarded();
+        match self.plan.credentials {
+            Credentials::None => Ok(()),
+            Credentials::Accounts => self.send_items(&guarded.accounts, None).await,
+            Credentials::All => {
+                self.send_items(guarded.token_keys.iter().chain(&guarded.sites), None)
+                    .await?;
+                // From the keys, the node knows whose tokens stay valid.
+                self.send_items(&guarded.accounts, guarded.token_keys.as_ref())
+                    .await
+            }
+        }
+    }
+
+    /// Each request begins with `head`.
+    async fn send_items(
+        &mut self,
+        items: impl IntoIterator<Item = &Item>,
+        head: Option<&Item>,
+    ) -> Result<(), RestoreError> {
+        let lines: Result<Vec<_>, _> = items.into_iter().map(serde_json::to_vec).collect();
+        let mut lines = lines?.into_iter();
+        let head = head.map(serde_json::to_string).transpose()?;
+        let head = head.map(|line| line + "\n").unwrap_or_default();
+        self.send_lines(|| Ok(lines.next()), head.as_bytes()).await
+    }
+
+    /// Sends lines, many at a time, and counts them.
+    async fn send_lines(
+        &mut self,
+        mut next: impl FnMut() -> Result<Option<Vec<u8>>, RestoreError>,
+        head: &[u8],
+    ) -> Result<(), RestoreError> {
+        let (mut body, mut n_lines) = (head.to_vec(), 0);
+        loop {
+            let line = next()?;
+            if n_lines > 0 && line.as_ref().is_none_or(|line| body.len() + line.len() > REQUEST) {
+                self.send(&body).await?;
+                self.n_sent += n_lines;
+                self.progress.add(n_lines);
+                (body, n_lines) = (head.to_vec(), 0);
+            }
+            let Some(line) = line else { return Ok(()) };
+            body.extend(line);
+            body.push(b'\n');
+            n_lines += 1;
+        }
+    }
+
+    async fn send(&mut self, body: &[u8]) -> Result<(), RestoreError> {
+        let client = self.client;
+        let query = [
+            ("checkOnly", self.is_check),
+            ("reportAccounts", true),
+            // The plan leaves out those that must not be written.
+            ("withCredentials", true),
+            ("keepTimes", self.plan.keeps_times),
+            ("enableWebhooks", self.plan.webhooks == Webhooks::Enabled),
+        ];
+        let send = async || {
+            let request = client
+                .request(Method::POST, PATH)
+                .query(&query)
+                .header(CONTENT_TYPE, LINES)
+                .body(body.to_owned());
+            client.send(request).await
+        };
+        let response = RETRY.run(send).await?.text().await?;
+        // A node before 0.6.0 says only `ok`.
+        self.report
+            .merge(serde_json::from_str(&response).unwrap_or_default());
+        Ok(())
+    }
+}
