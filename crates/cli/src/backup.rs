@@ -44,7 +44,7 @@ pub(crate) struct Backup {
     /// the backup, - for standard output
     #[arg(value_hint = ValueHint::FilePath)]
     file: String,
-    /// for staging: leave out passwords, machine tokens, signing keys, sites and webhooks
+    /// for staging: leave out passwords, tokens, keys, sites and webhooks
     #[arg(long)]
     without_credentials: bool,
     /// has no effect: credentials are saved by default

@@ -10,16 +10,16 @@ pub(crate) struct Restore {
     /// the backup, also packed with gzip; - for standard input
     #[arg(value_hint = ValueHint::FilePath)]
     pub(super) file: String,
-    /// into a cluster with data: replace what the backup has, and keep the rest and the credentials
+    /// into a cluster with data: replace what the backup has, except credentials
     #[arg(long)]
     pub(super) merge: bool,
-    /// also replace the accounts, permissions, signing keys and sites of a cluster that has its own; revoked ones come back
+    /// also replace accounts, keys and sites; revoked rights come back
     #[arg(long)]
     pub(super) with_credentials: bool,
     /// for a cluster that replaces the saved one: let its webhooks send at once
     #[arg(long)]
     enable_webhooks: bool,
-    /// for a copy: restore all webhooks as disabled, without a problem in `status`
+    /// for a copy: disable all webhooks, without a problem in `status`
     #[arg(long, conflicts_with = "enable_webhooks")]
     disable_webhooks: bool,
 }
