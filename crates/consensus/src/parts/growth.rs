@@ -55,7 +55,8 @@ fn adds_contents(command: &configurations::Command) -> bool {
         | Plain::SetRule(_)
         | Plain::SetEnforcingRule(_)
         | Plain::RemoveRule(_)
-        | Plain::Evict(_) => false,
+        | Plain::Evict(_)
+        | Plain::Mark(_) => false,
     }
 }
 
