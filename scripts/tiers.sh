@@ -171,8 +171,7 @@ tier_ecosystem() {
 # Upgrades roll from the previous release only. Recordings test what older ones have stored, in the tier `extended`.
 tier_upgrade() {
   step scripts/semver.sh
-  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 266a2817)}
-  export CLUSTER_TESTS_PREVIOUS_PROGRAM
+  with_previous_program
   with_program
   RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- rolling_upgrade:: previous_release::
   # Members of this version and of a test-only next one replace each other, forwards and back.

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use cluster_tests::earlier_release::program_of;
+use cluster_tests::earlier_release;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Cluster, Node, binary};
 
@@ -42,7 +42,7 @@ async fn node_of(program: &Path) -> Cluster {
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn each_command_line_saves_and_restores_at_a_node_of_the_other_release() -> Result<()> {
-    let (old, new) = (program_of("PREVIOUS")?, binary::rollcall());
+    let (old, new) = (earlier_release::program()?, binary::rollcall());
     let clusters = tokio::join!(node_of(new), node_of(new), node_of(&old));
     let [source, of_today, of_0_8] = [&clusters.0, &clusters.1, &clusters.2].map(|it| it.node(0));
     source.operator().add_user("app", &[("public:*:*", "r")]).await?;

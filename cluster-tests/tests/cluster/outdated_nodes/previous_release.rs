@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::Cluster;
-use cluster_tests::earlier_release::program_of;
+use cluster_tests::earlier_release;
 
 use super::{restart_gracefully, restarts_and_elections_refuse_nothing};
 use crate::empty_store::{answers, is_told};
@@ -12,7 +12,7 @@ use crate::empty_store::{answers, is_told};
 async fn restarts_beside_members_of_the_previous_release_refuse_nothing() -> Result<()> {
     let cluster = Cluster::builder(3).hold_back(1).hold_back(2).launch();
     for node in [1, 2].map(|node| cluster.node(node)) {
-        node.use_program(&program_of("0_8")?);
+        node.use_program(&earlier_release::program()?);
         node.start();
     }
     cluster.ready().await;

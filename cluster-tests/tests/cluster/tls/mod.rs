@@ -6,6 +6,8 @@ mod caller;
 mod commands;
 mod members;
 mod ports;
+#[cfg(feature = "all")]
+mod previous_release;
 
 use anyhow::ensure;
 use cluster_tests::cluster::SOON;

@@ -5,7 +5,9 @@ use cluster_tests::{Cluster, Node, Service, binary, earlier_release, eventually}
 
 use super::fake_nacos::{Database, FakeNacos, persistent_row};
 use super::outages::{has_copies, restart_all};
-use super::{PATIENCE, all_callers_get, becomes, finds, publish, read, start, weights_here, write_persistent};
+use super::{
+    PATIENCE, all_callers_get, becomes, finds, publish, read, start, weights_here, write_persistent,
+};
 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
