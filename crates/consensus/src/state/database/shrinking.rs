@@ -29,9 +29,8 @@ impl Database {
     /// Shrinks the files for which that is worth a pause of reads and writes. False when it must be tried again later.
     pub(in crate::state) fn reclaim(&self) -> Result<bool, RowsError> {
         let free = || free_space(self.file.path()).unwrap_or_default();
-        let spared = self.batch / 4;
         // An error of a full disk would close the files.
-        if free() < spared * 2 {
+        if free() < self.batch / 8 {
             return Ok(false);
         }
         while self.move_texts()? {}
@@ -40,17 +39,17 @@ impl Database {
             let is_state = file.path() == self.file.path();
             let count = || file.pages(|open| if is_state { self.restore(open) } else { Ok(()) });
             let pages = count()?;
-            // Pages move to the front before the file is cut, and one that moves into a hole takes further space. The file of
-            // texts doubles only when it is full, so its first half has none.
+            // Pages move to the front before the file is cut, some more than once, and redb writes one more to find the end. Each
+            // that lands in a hole takes further space. The file of texts doubles only when it is full, so its first half has none.
             let in_holes = match is_state {
-                true => pages.used,
-                false => (pages.used + self.batch).saturating_sub(pages.length / 2),
+                true => pages.used * 3,
+                false => (pages.used + self.batch * 4).saturating_sub(pages.length / 2),
             };
-            if pages.reclaimable < self.batch / 2 || free() < in_holes.min(pages.holes) + spared * 2 {
+            if pages.reclaimable < self.batch / 2 || free() / 4 * 3 < in_holes.min(pages.holes) {
                 continue;
             }
             // If the disk fills up all the same, this much is left for removals.
-            let held_back = hold_back(&file.path().with_extension("spared"), spared)?;
+            let held_back = hold_back(&file.path().with_extension("spared"), self.batch.min(free() / 4))?;
             let has_shrunk = file.shrink()?;
             drop(held_back);
             match has_shrunk {
