@@ -271,13 +271,27 @@ async fn a_removal_makes_room_for_a_snapshot_without_a_restart() -> Result<()> {
         Ok(())
     })
     .await;
-    for number in 4..N_SKILLS {
+    // The oldest ones, because the end of a file is cut off anyway.
+    for number in 0..N_SKILLS - 4 {
         let removal = format!("DELETE /nacos/v3/admin/ai/skills?skillName=s{number}");
         eventually("the skill is removed", PATIENCE, || async {
             http.call(&removal).await?.json()
         })
         .await;
     }
+    // They took 96 MiB. The snapshot alone proves nothing, because a compaction of the log may make room for it.
+    eventually("the files have shrunk", PATIENCE, || async {
+        for volume in &volumes[..2] {
+            let mut files = Command::new("find");
+            let files = files
+                .arg(&volume.0)
+                .args(["-name", "texts.redb", "-printf", "%k"]);
+            let kibibytes: u64 = String::from_utf8(files.output()?.stdout)?.parse()?;
+            ensure!(kibibytes < 80 << 10, "texts.redb has {kibibytes} KiB");
+        }
+        Ok(())
+    })
+    .await;
     returns(cluster.node(2)).await;
     cluster.all_vote().await;
     upload(N_SKILLS).await;
