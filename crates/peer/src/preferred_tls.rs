@@ -19,7 +19,7 @@ use rollcall_net::sockets::{Dialed, Dialer, Dialing};
 use rollcall_net::tls::handshake::HANDSHAKE_TIMEOUT;
 use rollcall_runtime::executor::Executor;
 use tokio::time::timeout;
-use tonic::Code;
+use tonic::{Code, Status};
 
 use crate::dial::{self, DialError};
 use crate::handshake::cluster_secret::Secret;
@@ -46,7 +46,7 @@ pub(crate) struct PreferredTls {
 impl PreferredTls {
     async fn dial(&self, address: SocketAddr) -> io::Result<Dialed> {
         if self.failed.lock().contains(&address) {
-            if let Some(stream) = self.clear_text(address).await? {
+            if let Ok(stream) = self.clear_text(address).await? {
                 return Ok(stream);
             }
             self.failed.lock().remove(&address);
@@ -54,7 +54,10 @@ impl PreferredTls {
         match self.encrypted.connect(address).await {
             Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                 self.remember(address);
-                self.clear_text(address).await?.ok_or(error)
+                self.clear_text(address).await?.map_err(|refusal| {
+                    let both = format!("{error}. In clear text, it says: {}", refusal.message());
+                    io::Error::new(error.kind(), both)
+                })
             }
             dialed => dialed,
         }
@@ -68,13 +71,13 @@ impl PreferredTls {
         failed.insert(address);
     }
 
-    /// A connection in clear text, if the member proves that it has no TLS.
-    async fn clear_text(&self, address: SocketAddr) -> io::Result<Option<Dialed>> {
+    /// A connection in clear text, if the member proves that it has no TLS, or else its refusal.
+    async fn clear_text(&self, address: SocketAddr) -> io::Result<Result<Dialed, Status>> {
         let stream = self.clear.connect(address).await?;
         match self.ask(address).await {
-            Ok(()) => Ok(Some(stream)),
-            // The member has TLS, or it does not share the secret. The handshake tells which.
-            Err(Failure::Refused(status)) if status.code() == Code::PermissionDenied => Ok(None),
+            Ok(()) => Ok(Ok(stream)),
+            // The member has TLS, or it does not share the secret.
+            Err(Failure::Refused(status)) if status.code() == Code::PermissionDenied => Ok(Err(status)),
             Err(Failure::Dial(DialError::Io(error))) => Err(error),
             Err(failure) => Err(io::Error::other(failure)),
         }
