@@ -154,7 +154,7 @@ def fits_the_limits_into_the_volume() -> None:
         found = defaults | settings({"persistence": persistence})
         history, audit, events = (int(found[key][:-3]) << (10 if "G" in found[key] else 0) for key in defaults)
         # The formula of docs/operate/install.md.
-        assert 3.5 * history + audit + events + 80 < mebibytes, f"{persistence}: {found}"
+        assert 3.5 * history + audit + events + 160 < mebibytes, f"{persistence}: {found}"
     assert not defaults.keys() & settings({"persistence": {"size": "5Gi"}}).keys()
     own = settings({"settings": {"history_size": "300MiB", "events_size": 0, "audit-size": "10MiB"}})
     assert (own["history_size"], own["events_size"], own["audit_size"]) == ("300MiB", 0, "10MiB"), own

@@ -74,12 +74,12 @@ metadata:
     app.kubernetes.io/version: "0.9.0"
 data:
   rollcall.toml: |
-    audit_size = "51MiB"
+    audit_size = "43MiB"
     bind = "0.0.0.0"
     cluster_secret_file = "/etc/rollcall/cluster-secret"
     data_dir = "/home/nacos/data/rollcall"
-    events_size = "51MiB"
-    history_size = "204MiB"
+    events_size = "43MiB"
+    history_size = "172MiB"
     member_file = "/etc/rollcall/members"
     operator_token_file = "/etc/rollcall/operator-token"
 ---
@@ -177,7 +177,7 @@ spec:
         app.kubernetes.io/name: rollcall
         app.kubernetes.io/instance: rollcall
       annotations:
-        checksum/settings: 72dbd3d48099aa7cbbc1ba533789140bf335f509fed319cc317063af09637619
+        checksum/settings: 8339cb58783657ace259cbfb1e95a14bbe1ac740abb353105354f74da4c1fc1d
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

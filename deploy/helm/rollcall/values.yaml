@@ -70,7 +70,7 @@ bridge:
 # The volume of each node, for all that it stores.
 persistence:
   enabled: true
-  # Below 5Gi the chart lowers the defaults of `history_size`, `audit_size` and `events_size` in proportion, so that they fit.
+  # Below 5Gi the chart lowers the defaults of `history_size`, `audit_size` and `events_size`, so that they fit.
   # Kubernetes refuses a later change: see docs/operate/kubernetes.md.
   size: 1Gi
   # The default class of the cluster, if empty.

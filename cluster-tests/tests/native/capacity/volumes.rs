@@ -79,9 +79,9 @@ async fn has_no_warning(node: &Node) -> Result<()> {
 #[tokio::test]
 #[ignore = "run by scripts/test.sh soak"]
 async fn the_history_of_the_chart_fits_also_while_a_member_gets_a_snapshot() -> Result<()> {
-    // The formula of docs/operate/install.md, for a history of 204 MiB, and 1 MiB each of audit log and events.
-    let size = 204 * 7 / 2 + 2 + 80;
-    let builder = Cluster::builder(3).flag("--history-size", "204MiB");
+    // The formula of docs/operate/install.md, for a history of 172 MiB, and 1 MiB each of audit log and events.
+    let size = 172 * 7 / 2 + 2 + 160;
+    let builder = Cluster::builder(3).flag("--history-size", "172MiB");
     let builder = builder.flag("--audit-size", "1MiB").flag("--events-size", "1MiB");
     let (cluster, volumes) = on_volumes(builder, size).await?;
     let (node, behind, peak) = (cluster.node(0), cluster.node(2), Cell::new(0));

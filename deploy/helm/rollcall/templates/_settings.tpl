@@ -1,11 +1,11 @@
-{{/* The limits of what the nodes store, as YAML. Their defaults need a volume of 5Gi, and shrink with a smaller one. */}}
+{{/* The limits of what the nodes store, as YAML. Their defaults need a volume of 5Gi, and shrink with a smaller one. The log and the margins of the store take 192 MiB of any. */}}
 {{- define "rollcall.diskLimits" -}}
 {{- $units := dict "" 1 "K" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
 {{- $size := .Values.persistence.size }}
 {{- $mebibytes := div (mul (regexFind "^[0-9]+" $size | atoi) (get $units (regexFind "[A-Za-z]*$" $size))) 1048576 }}
 {{- if and .Values.persistence.enabled (lt $mebibytes 5120) }}
 {{- range $key, $default := dict "history_size" 1024 "audit_size" 256 "events_size" 256 }}
-{{ $key }}: {{ div (mul $default $mebibytes) 5120 | max 1 }}MiB
+{{ $key }}: {{ div (mul $default (sub $mebibytes 192)) 4928 | max 1 }}MiB
 {{- end }}
 {{- end }}
 {{- end }}
