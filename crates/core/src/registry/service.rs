@@ -447,7 +447,6 @@ mod tests {
     use crate::registry::answer_budget::AnswerBudget;
 
     #[test]
-    #[expect(deprecated)]
     fn ref_times_rise_with_every_version_and_never_fall() {
         let key = ServiceKey::new("", "", "s");
         let budget = Arc::new(AnswerBudget::new(0));
@@ -458,7 +457,7 @@ mod tests {
             1,
         );
         let times = [(1, 100), (1, 100), (2, 100), (2, 90), (3, 90), (3, 500), (4, 500)]
-            .map(|(version, wall)| service.ref_time(version, Millis(wall)).0);
+            .map(|(version, wall)| service.reading.lock().ref_time.of(version, Millis(wall)).0);
         assert_eq!(times, [100, 100, 101, 101, 102, 500, 501]);
     }
 }
