@@ -1,5 +1,7 @@
 //! The failures, each with the limits that `guarantees.md` gives for it.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
 use cluster_tests::Node;
 use cluster_tests::flood::Flood;
@@ -26,7 +28,7 @@ const GONE: Limits = Limits {
     move_time: secs(3),
     grace: secs(15),
     has_old_lists: false,
-    has_old_store: false,
+    old_store_time: secs(0),
     keeps_serving: false,
     revives_dead: false,
     is_outage: false,
@@ -39,7 +41,7 @@ const SILENT: Limits = Limits {
     move_time: secs(15),
     grace: secs(30),
     has_old_lists: true,
-    has_old_store: true,
+    old_store_time: Duration::MAX,
     pauses_rollouts: true,
     ..GONE
 };
@@ -87,7 +89,7 @@ pub(super) const FAILURES: &[Failure] = &[
     Failure {
         name: "full-disk",
         limits: Limits {
-            has_old_store: true,
+            old_store_time: secs(35),
             keeps_serving: true,
             ..GONE
         },

@@ -27,8 +27,8 @@ pub(super) struct Limits {
     pub(super) grace: Duration,
     /// The failed node may serve old lists.
     pub(super) has_old_lists: bool,
-    /// The failed node may serve old configurations.
-    pub(super) has_old_store: bool,
+    /// Time for which the failed node may serve old configurations, to new connections and long polls. Then it refuses them.
+    pub(super) old_store_time: Duration,
     /// The failed node keeps answering, also over DNS, and keeps its listeners for up to a minute.
     pub(super) keeps_serving: bool,
     /// An instance with heartbeats that has died during the failure may get one more timeout after it.
@@ -89,6 +89,11 @@ impl Timeline {
 
     pub(super) fn is_failed_node_behind(&self) -> bool {
         self.is_within(CATCH_UP)
+    }
+
+    pub(super) fn may_serve_old_store(&self) -> bool {
+        let is_early = |began: Instant| began.elapsed() < self.limits.old_store_time;
+        self.is_failed_node_behind() && self.began.get().is_some_and(is_early)
     }
 
     pub(super) fn may_revive(&self, died: Instant, timeout: Duration) -> bool {

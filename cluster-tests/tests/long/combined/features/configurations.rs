@@ -206,9 +206,7 @@ pub(super) async fn long_polls(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
                 // A node cannot ask an HTTP listener to move.
                 let timeline = &stage.timeline;
                 judge.check_unless(
-                    first == stage.victim
-                        && timeline.limits.keeps_serving
-                        && timeline.is_failed_node_behind(),
+                    first == stage.victim && timeline.limits.keeps_serving && timeline.may_serve_old_store(),
                     &format!("client {first}"),
                     counter.check(&held.borrow(), counter.rest, secs(0), Instant::now()),
                 );
@@ -267,9 +265,7 @@ pub(super) async fn new_processes(stage: &Stage, judge: &Judge<'_>) -> Result<()
                     tokio::join!(read(stage, node, counter.data_id), read(stage, node, "absent"));
                 match &present {
                     Ok(Some(content)) => judge.check_unless(
-                        number == stage.victim
-                            && timeline.limits.has_old_store
-                            && timeline.is_failed_node_behind(),
+                        number == stage.victim && timeline.may_serve_old_store(),
                         &name,
                         counter.check(content, counter.rest, secs(0), asked),
                     ),
