@@ -55,6 +55,29 @@ async fn restart(node: &Node) {
 }
 
 #[tokio::test]
+async fn a_backup_of_a_store_that_has_lost_its_data_does_not_replace_the_last_one() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    node.http().eventually_publish(GROUP, "a.yaml", "a: 1").await;
+    let back_up = || rollcall(node, &["backup", "nightly"]);
+    back_up().await?.ok()?;
+    back_up().await?.ok()?;
+    let saved = fs::read(node.dir().join("nightly"))?;
+    node.kill();
+    fs::remove_dir_all(node.dir().join("data"))?;
+    node.start();
+    node.ready().await;
+    node.http().eventually_publish(GROUP, "new.yaml", "b: 1").await;
+    remove(node, "new.yaml").await?;
+    back_up().await?.refused("this cluster is empty")?;
+    node.http().eventually_publish(GROUP, "new.yaml", "b: 1").await;
+    ensure!(!is_told(&node.http(), "a.yaml", "a: 1").await?);
+    back_up().await?.refused("this cluster awaits its data")?;
+    ensure!(fs::read(node.dir().join("nightly"))? == saved);
+    rollcall(node, &["backup", "other"]).await?.ok().map(drop)
+}
+
+#[tokio::test]
 async fn a_listener_keeps_its_copy_when_the_volume_is_lost() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);

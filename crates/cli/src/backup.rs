@@ -1,11 +1,12 @@
 //! `rollcall backup`: saves the data of a running cluster in a file.
 
-use std::fs::OpenOptions;
-use std::io::{self, IsTerminal, Write};
+use std::fs::{File, OpenOptions};
+use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use reqwest::Method;
+use rollcall_api_types::naming::{GetOverview, OverviewQuery, Problem, ProblemKind};
 use rollcall_domain::backup::PATH;
 use rollcall_domain::backup::whole_file::{Check, Fault};
 use rollcall_platform::files::new_file::NewFile;
@@ -33,6 +34,16 @@ pub(crate) enum BackupError {
     BrokenOff(reqwest::Error),
     #[error("cannot write {0}: {1}")]
     Write(String, io::Error),
+    #[error(
+        "{0} is not replaced, because this cluster awaits its data, and the file may be their last copy. Restore it, or run \
+         `rollcall config complete` if nothing is missing, or save under another name"
+    )]
+    AwaitsData(String),
+    #[error(
+        "{0} is not replaced, because this cluster is empty, and the file may be the last copy of its data. Restore it, or save \
+         under another name"
+    )]
+    Empty(String),
     /// What the node sends is no whole backup.
     #[error(transparent)]
     Received(#[from] Fault),
@@ -91,10 +102,47 @@ async fn download_to(client: &Connection, with_credentials: bool, file: &str) ->
         let mut pipe = OpenOptions::new().write(true).open(file).map_err(unwritten)?;
         return download(client, with_credentials, &mut pipe, Some(file)).await;
     }
+    // A job with a fixed name goes on running after the loss of a store.
+    let replaces_items = has_items(file);
+    if replaces_items && awaits_data(client).await {
+        return Err(BackupError::AwaitsData(file.into()));
+    }
     let mut new = NewFile::create(file).map_err(unwritten)?;
     let check = download(client, with_credentials, &mut new, Some(file)).await?;
+    if replaces_items && check.n_items() == 0 {
+        return Err(BackupError::Empty(file.into()));
+    }
     new.finish().map_err(unwritten)?;
     Ok(check)
+}
+
+/// True when the file begins like a backup with at least one item.
+fn has_items(file: &str) -> bool {
+    let mut check = Check::default();
+    let lines = File::open(file)
+        .into_iter()
+        .flat_map(|file| BufReader::new(file).split(b'\n'));
+    // The head, and the first item.
+    let mut lines = lines.map_while(Result::ok).take(2);
+    lines.all(|line| check.take(&line).and_then(|()| check.take(b"\n")).is_ok()) && check.n_items() > 0
+}
+
+/// True when the cluster says that it awaits an import, or that clients have configurations which it lacks.
+async fn awaits_data(client: &Connection) -> bool {
+    let problems = problems(client).await;
+    problems
+        .iter()
+        .any(|problem| problem.kind == ProblemKind::AwaitsImport)
+}
+
+/// What `status` reports; nothing if the node does not say.
+pub(crate) async fn problems(client: &Connection) -> Vec<Problem> {
+    let query = OverviewQuery {
+        namespace: None,
+        minutes: Some(0),
+    };
+    let overview = client.call::<GetOverview>(&query, &()).await;
+    overview.map(|overview| overview.problems).unwrap_or_default()
 }
 
 /// Copies the backup of a node, and checks that it is whole. `file` is `None` for standard output.

@@ -207,7 +207,7 @@ fn advice(problem: &Problem) -> String {
         Kind::UnconfirmedLists => {
             "They may have dead instances, and lack new ones. See `rollcall members`".into()
         }
-        Kind::AwaitsImport => "See `rollcall config import` and `rollcall config complete`. If a bridge to Nacos ran, run `rollcall bridge start` first".into(),
+        Kind::AwaitsImport => "Bring the data with `rollcall config import` or `rollcall restore`, and then run `rollcall config complete`. If a bridge to Nacos ran, run `rollcall bridge start` first".into(),
         Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
         Kind::SiteUnreachable => "Stale lists are only the last resort, and missing ones add nothing. See `rollcall sites list`".into(),
         Kind::SiteUnknown => "It adds nothing. Run `rollcall sites set`, or see `rollcall fallbacks list -A`".into(),

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use reqwest::Method;
-use rollcall_api_types::naming::{GetOverview, OverviewQuery, ProblemKind};
+use rollcall_api_types::naming::ProblemKind;
 use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
 use rollcall_domain::backup::PATH;
 use rollcall_domain::backup::whole_file::is_end;
@@ -126,11 +126,7 @@ async fn missing_keys(client: &Connection) -> Option<String> {
 
 /// Warns of rules whose site this cluster lacks, as `rollcall status` does.
 async fn unknown_sites(client: &Connection) -> Option<String> {
-    let query = OverviewQuery {
-        namespace: None,
-        minutes: Some(0),
-    };
-    let problems = client.call::<GetOverview>(&query, &()).await.ok()?.problems;
+    let problems = crate::backup::problems(client).await;
     let unknown = problems.iter().filter(|it| it.kind == ProblemKind::SiteUnknown);
     let sources = Vec::from_iter(unknown.filter_map(|it| it.message.as_deref()));
     (!sources.is_empty()).then(|| {
