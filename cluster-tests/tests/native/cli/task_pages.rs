@@ -1,6 +1,6 @@
-//! Follows the task pages of the manual from top to bottom, in an empty directory, as a reader does. Most start their own nodes.
+//! Follows the task pages of the manual from top to bottom, in an empty directory, as a reader does.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use cluster_tests::ports::Block;
 
 use super::manual::{ANY_WORD, Comparison, Values, blocks, replace_tokens, run_session_with};
@@ -9,10 +9,19 @@ use super::shell::Shell;
 /// The ports that the pages show: those of four nodes, and of a database whose health a node checks.
 const SHOWN_PORTS: [&str; 5] = ["8848", "8858", "8868", "8878", "5432"];
 
+/// The page that starts the nodes for the other pages.
+const PRACTICE: &str = "docs/start/practice.md";
+/// The positions of its `console` blocks.
+const ONE_NODE: usize = 0;
+#[cfg(feature = "full")]
+const THREE_NODES: usize = 1;
+
 /// A shell in which each port of a page is replaced by a free one.
 struct Reader {
     shell: Shell,
     ports: Values,
+    /// The commands that run before those of a page.
+    preparation: String,
     _block: Block,
 }
 
@@ -28,13 +37,23 @@ impl Reader {
                 .with("ROLLCALL_PORT", &block.place(0).port.to_string())
                 .with("BASH_ENV", &exports.to_string_lossy()),
             ports: SHOWN_PORTS.iter().enumerate().map(own_port).collect(),
+            preparation: String::new(),
             _block: block,
         })
     }
 
+    /// A reader who first runs this block of [`PRACTICE`].
+    fn practising(nodes: usize) -> Result<Self> {
+        let mut reader = Reader::new()?;
+        let block = blocks(PRACTICE, "console")?.into_iter().nth(nodes);
+        reader.preparation = block.context("no such block")?;
+        Ok(reader)
+    }
+
     /// Runs all `console` blocks of a page, which must have at least `n_wanted` commands.
     async fn follow(&self, page: &str, n_wanted: usize, stand_ins: &[&str]) -> Result<()> {
-        let session = replace_tokens(&blocks(page, "console")?.concat(), &self.ports);
+        let session = format!("{}{}", self.preparation, blocks(page, "console")?.concat());
+        let session = replace_tokens(&session, &self.ports);
         let session: String = session
             .lines()
             .map(|line| with_varying_words(line) + "\n")
@@ -68,14 +87,23 @@ fn with_varying_words(line: &str) -> String {
 
 #[tokio::test]
 async fn the_commands_for_instances_print_what_the_page_shows() -> Result<()> {
-    Reader::new()?.follow("docs/use/instances.md", 20, &[]).await
+    Reader::practising(ONE_NODE)?
+        .follow("docs/use/instances.md", 20, &[])
+        .await
 }
 
 #[tokio::test]
 async fn the_commands_for_configurations_print_what_the_page_shows() -> Result<()> {
     let versions = ["13", "14", "15", "16", "17"];
-    Reader::new()?
+    Reader::practising(ONE_NODE)?
         .follow("docs/use/configurations.md", 25, &versions)
+        .await
+}
+
+#[tokio::test]
+async fn the_commands_for_keys_print_what_the_page_shows() -> Result<()> {
+    Reader::practising(ONE_NODE)?
+        .follow("docs/use/keys.md", 9, &[])
         .await
 }
 
@@ -89,7 +117,9 @@ async fn the_commands_for_a_review_print_what_the_page_shows() -> Result<()> {
 
 #[tokio::test]
 async fn the_commands_for_fallbacks_print_what_the_page_shows() -> Result<()> {
-    Reader::new()?.follow("docs/use/fallbacks.md", 15, &[]).await
+    Reader::practising(ONE_NODE)?
+        .follow("docs/use/fallbacks.md", 15, &[])
+        .await
 }
 
 /// `clients/documented.py` runs the programs of this page.
@@ -103,19 +133,23 @@ async fn the_commands_that_prepare_the_applications_print_what_the_page_shows() 
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn the_commands_for_a_rolling_restart_print_what_the_page_shows() -> Result<()> {
-    Reader::new()?.follow("docs/operate/upgrade.md", 15, &[]).await
+    Reader::practising(THREE_NODES)?
+        .follow("docs/operate/upgrade.md", 15, &[])
+        .await
 }
 
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn the_commands_that_add_and_remove_a_member_print_what_the_page_shows() -> Result<()> {
-    Reader::new()?.follow("docs/operate/members.md", 10, &[]).await
+    Reader::practising(THREE_NODES)?
+        .follow("docs/operate/members.md", 10, &[])
+        .await
 }
 
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn the_commands_for_two_sites_on_a_laptop_print_what_the_page_shows() -> Result<()> {
-    let mut reader = Reader::new()?;
+    let mut reader = Reader::practising(ONE_NODE)?;
     // A new cluster's lists are then stale for 30 s in place of 55 s, which is long enough for the problem in `status`.
     reader.shell = reader.shell.with("ROLLCALL_ORPHAN_SLOW_EXTRA", "0s");
     reader.follow("docs/operate/sites.md", 20, &["20s"]).await
