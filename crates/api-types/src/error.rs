@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::error_detail::ErrorDetail;
+use crate::names::Name;
 use crate::scalars::U64;
 
 /// Why a request has failed.
@@ -20,6 +21,9 @@ pub struct ApiError {
     /// The parameter, or the path of the field in the body, that is wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
+    /// Of a set of several files: the one that the error is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<Box<Name>>,
     /// With a conflict of versions: the present version, or 0 if the thing does not exist.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_version: Option<U64>,
@@ -92,6 +96,7 @@ impl ApiError {
             code,
             message: message.to_string(),
             field: None,
+            file: None,
             current_version: None,
             unconfirmed: None,
             detail: None,

@@ -114,6 +114,10 @@ pub enum ErrorDetail {
     Exists { kind: ItemKind, name: String },
     /// Somebody has published the configuration `name` since the caller read it.
     PublishedMeanwhile { name: String },
+    /// Nothing of a set is done, because somebody has changed the configurations with these `names`.
+    FilesChanged { names: Vec<String> },
+    /// The caller may not read all files of the set.
+    NeedsAllFiles,
     /// The default namespace cannot be changed or removed.
     DefaultNamespace,
     /// The namespace still has so many `services` and `configurations`.

@@ -7,6 +7,7 @@ pub mod administration;
 pub mod ai;
 pub mod artifacts;
 pub mod bridge;
+pub mod changes;
 mod cold_sort;
 mod condition;
 pub mod configurations;

@@ -3,9 +3,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::configurations::{ConfigurationType, PublishBody};
+use crate::changes::ChangeItem;
+use crate::configurations::ConfigurationType;
 use crate::rollouts::RolloutPlan;
-use crate::{Conditional, Etag, Json, Name, Nothing, Page, Paging, Time, U64};
+use crate::{ApiError, Conditional, Etag, Json, Name, Nothing, Page, Paging, Time, U64};
 
 /// The header with which an administrator overrides all rules for one request. Its value is the reason, percent-encoded.
 pub const OVERRIDE_RULE: &str = "rollcall-override-rule";
@@ -23,9 +24,9 @@ crate::endpoints! {
     GetRequirements: GET "configuration/requirements" (Name, Nothing) -> Json<Requirements>;
     /// Lists the open proposals for the configurations that the caller may read, the oldest first.
     ListProposals: GET "proposals" (ProposalsQuery, Nothing) -> Json<Page<Proposal>>;
-    /// Reads a proposal with its content.
+    /// Reads a proposal with the content of the configuration that the query names.
     GetProposal: GET "proposal" (ProposalLookup, Nothing) -> Json<ProposalWithContent>;
-    /// Proposes a change of a configuration. Needs only the right to read it.
+    /// Proposes a change of a configuration, or a set of several. Needs only the right to read them.
     ///
     /// Responds with 409 and `currentVersion` unless `baseVersion` is the present version. The same proposal of the same
     /// author is opened only once.
@@ -168,7 +169,7 @@ pub struct ProposalsQuery {
 /// One proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ProposalQuery {
-    /// Its configuration.
+    /// One of its configurations.
     #[serde(flatten)]
     pub name: Name,
     /// Its id.
@@ -197,8 +198,8 @@ pub struct ProposalBody {
     /// True proposes to remove the configuration.
     #[serde(default)]
     pub remove: bool,
-    /// The version that the author has seen; 0 to create the configuration.
-    pub base_version: U64,
+    /// The version that the author has seen; 0 to create the configuration. Required without `items`.
+    pub base_version: Option<U64>,
     /// Why, in at most 1,000 characters.
     pub note: Option<String>,
     /// The format.
@@ -215,9 +216,56 @@ pub struct ProposalBody {
     /// The approval starts a rollout with this plan. Without one, it does so only where a rule asks for it.
     /// When certainly nobody listens, it publishes at once.
     pub plan: Option<RolloutPlan>,
-    /// A proposal for the same configuration that this one closes. One of another author needs the right to write.
+    /// A proposal for one of the same configurations that this one closes. One of another author needs the right to write.
     /// If it is closed already, it must not have been approved.
     pub replaces: Option<U64>,
+    /// The files of a set, in place of the content, the base version and the attributes. The query names any of them.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "crate::short_list::optional"
+    )]
+    #[cfg_attr(test, schemars(!default))]
+    pub items: Option<Vec<ChangeItem>>,
+}
+
+impl ProposalBody {
+    /// Proposes these files. One has the form that earlier releases know.
+    pub fn of(items: Vec<ChangeItem>) -> Self {
+        match <[ChangeItem; 1]>::try_from(items) {
+            Ok([one]) => ProposalBody {
+                content: one.content,
+                remove: one.remove,
+                base_version: Some(one.base_version),
+                kind: one.kind,
+                description: one.description,
+                application: one.application,
+                tags: one.tags,
+                ..ProposalBody::default()
+            },
+            Err(items) => ProposalBody {
+                items: Some(items),
+                ..ProposalBody::default()
+            },
+        }
+    }
+
+    /// The files of a request about `name`.
+    ///
+    /// # Errors
+    /// It has both forms, or neither.
+    pub fn into_items(self, name: &Name) -> Result<Vec<ChangeItem>, ApiError> {
+        let one = ChangeItem {
+            content: self.content,
+            remove: self.remove,
+            kind: self.kind,
+            description: self.description,
+            application: self.application,
+            tags: self.tags,
+            ..ChangeItem::default()
+        };
+        one.or_items(name, self.base_version, self.items)
+    }
 }
 
 /// What a proposal has beside its content. Null leaves an attribute as it is.
@@ -240,21 +288,6 @@ pub struct ProposalDetails {
     pub plan: Option<RolloutPlan>,
 }
 
-impl ProposalDetails {
-    /// The publication of `content` with this note and these attributes.
-    pub fn into_publication(self, content: String, base_version: U64) -> PublishBody {
-        PublishBody {
-            content,
-            base_version,
-            note: self.note,
-            kind: self.kind,
-            description: self.description,
-            application: self.application,
-            tags: self.tags,
-        }
-    }
-}
-
 /// A proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
@@ -262,10 +295,11 @@ impl ProposalDetails {
 pub struct Proposal {
     /// Its id, which no other proposal of the cluster has.
     pub id: U64,
-    /// Its configuration.
+    /// Its configuration. Of a set: the one that the request names, or else the first one. `baseVersion`, `remove` and the
+    /// attributes are about it.
     #[serde(flatten)]
     pub name: Name,
-    /// Stands for all that is proposed. An approval must name it.
+    /// Stands for all that is proposed. An approval must name it. Empty if the caller may not read all files.
     pub digest: String,
     /// Who has proposed it.
     pub author: String,
@@ -275,7 +309,7 @@ pub struct Proposal {
     pub expires: Time,
     /// The version that the author has seen; 0 for none. The history may no longer have it.
     pub base_version: U64,
-    /// True when the configuration has changed since. Then only a new proposal can be approved.
+    /// True when one of its configurations has changed since. Then only a new proposal can be approved.
     pub outdated: bool,
     /// True when it removes the configuration.
     pub remove: bool,
@@ -291,6 +325,38 @@ pub struct Proposal {
     /// How it has ended; absent while it is open.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed: Option<ProposalEnd>,
+    /// Of a set of several files: those that the caller may read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<ProposedFile>,
+    /// The number of its files that the caller may not read; absent for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hidden_files: Option<usize>,
+}
+
+impl Proposal {
+    /// Its configurations, as far as the caller may read them.
+    pub fn names(&self) -> Vec<Name> {
+        match self.files.is_empty() {
+            true => vec![self.name.clone()],
+            false => self.files.iter().map(|file| file.name.clone()).collect(),
+        }
+    }
+}
+
+/// One file of a proposed set.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ProposedFile {
+    /// The configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// The version that the author has seen; 0 for none.
+    pub base_version: U64,
+    /// True when it has changed since.
+    pub outdated: bool,
+    /// True when the proposal removes it.
+    pub remove: bool,
 }
 
 /// How a proposal has ended.
@@ -376,4 +442,7 @@ pub struct Approved {
     pub version: Option<U64>,
     /// The id of the rollout that has started.
     pub rollout: Option<U64>,
+    /// The id of the set, if several files are published.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<U64>,
 }

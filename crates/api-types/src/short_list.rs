@@ -6,18 +6,18 @@ use std::fmt;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// Number of items after which decoding ends. The limit of each field is lower, and has a message of its own.
+/// Number of items after which decoding ends. A field with a lower limit has a message of its own.
 const MAX_ITEMS: usize = 100;
 
-struct ShortList(Vec<String>);
+struct ShortList<T>(Vec<T>);
 
-impl<'de> Deserialize<'de> for ShortList {
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for ShortList<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(ShortList(Vec::new()))
     }
 }
 
-impl<'de> Visitor<'de> for ShortList {
+impl<'de, T: Deserialize<'de>> Visitor<'de> for ShortList<T> {
     type Value = Self;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -37,10 +37,14 @@ impl<'de> Visitor<'de> for ShortList {
     }
 }
 
-pub(crate) fn required<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+pub(crate) fn required<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    deserializer: D,
+) -> Result<Vec<T>, D::Error> {
     ShortList::deserialize(deserializer).map(|list| list.0)
 }
 
-pub(crate) fn optional<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<String>>, D::Error> {
-    Ok(Option::<ShortList>::deserialize(deserializer)?.map(|list| list.0))
+pub(crate) fn optional<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    deserializer: D,
+) -> Result<Option<Vec<T>>, D::Error> {
+    Ok(Option::<ShortList<T>>::deserialize(deserializer)?.map(|list| list.0))
 }

@@ -169,6 +169,11 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(ConfigAction::Apply(it)) if it.check => config::apply::check(&it, flags.allowed),
+        Action::Config(ConfigAction::TakeOver(ref it))
+            if let (Some(path), Some(dir)) = (&it.file, &it.dir) =>
+        {
+            config::take_file::into_folder(path, dir, it)
+        }
         Action::Config(it) => config::run(&call()?, it).await,
         Action::Secrets(it) => config::secrets::run(&call()?, it).await,
         Action::Migrate(it) => migrate::run(&call()?, it).await,

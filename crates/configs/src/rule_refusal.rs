@@ -78,6 +78,8 @@ pub struct RuleRefusal {
     pub hindrance: Option<Hindrance>,
     /// True when the writer has wanted to go back to a former version.
     pub is_undo: bool,
+    /// True when the configuration is one of several files that change together.
+    pub is_set: bool,
 }
 
 impl RuleRefusal {
@@ -90,6 +92,7 @@ impl RuleRefusal {
             listeners: Listeners::Present,
             hindrance: None,
             is_undo: false,
+            is_set: false,
         }
     }
 
@@ -112,6 +115,14 @@ impl RuleRefusal {
             Demand::SecondUser => return "Let the steps run, or ask another user to promote it".into(),
         };
         match (&self.hindrance, requirement, &self.listeners) {
+            (None, ..) if self.is_set && self.is_undo => format!(
+                "Nothing is undone. `--except {}` takes back the other files",
+                self.key.data_id
+            ),
+            (None, ..) if self.is_set => format!(
+                "That holds for {}, and so for its whole set. `rollcall config apply --together` goes that way",
+                self.key.data_id
+            ),
             (Some(Hindrance::Bridge), ..) => {
                 "During a bridge that is not possible: make the change at Nacos".into()
             }

@@ -598,6 +598,7 @@ fn forms() -> String {
         .chain([form_of_batch_with_instances()])
         .chain(forms_with_details())
         .chain(forms_of_comparison())
+        .chain(crate::parts::change_set_tests::forms())
     {
         add(name, &bytes);
     }

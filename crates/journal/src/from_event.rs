@@ -29,6 +29,10 @@ pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
         Change::Notice(_, _, codes) if !codes.is_empty() => Some(codes.clone()),
         _ => None,
     };
+    let set = match &change {
+        Change::Configuration(change) => change.set,
+        _ => None,
+    };
     let (kind, subject, [before, after]) = match change {
         Change::Instance {
             service,
@@ -75,6 +79,7 @@ pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
         repetitions: 1,
         first_time: None,
         codes,
+        set,
     })
 }
 

@@ -69,6 +69,9 @@ pub struct Record {
     /// look.
     #[serde(skip)]
     pub codes: Option<Box<str>>,
+    /// Of a configuration: the id of its set, if that has several files. It follows the codes, where 0.8.0 does not look.
+    #[serde(skip)]
+    pub set: Option<u64>,
 }
 
 fn no_id() -> EventId {

@@ -137,9 +137,11 @@ impl Entry<'_> {
     /// The record; `None` for one of a later release.
     pub(crate) fn record(&self) -> Option<Record> {
         let (record, rest) = postcard::take_from_bytes(self.body).ok()?;
+        let (codes, rest) = postcard::take_from_bytes::<&str>(rest).unwrap_or_default();
         Some(Record {
             id: self.head.id,
-            codes: postcard::from_bytes(rest).ok(),
+            codes: (!codes.is_empty()).then(|| codes.into()),
+            set: postcard::from_bytes(rest).ok(),
             ..record
         })
     }
@@ -201,9 +203,10 @@ impl OpenSegment {
         bytes.extend(head.id.subject.to_le_bytes());
         bytes.extend(head.keys.0.into_iter().flat_map(u32::to_le_bytes));
         bytes.push(head.kind);
-        let written = match &record.codes {
-            Some(codes) => postcard::to_extend(&(record, codes), bytes),
-            None => postcard::to_extend(record, bytes),
+        let written = match (record.codes.as_deref(), record.set) {
+            (codes, Some(set)) => postcard::to_extend(&(record, codes.unwrap_or_default(), set), bytes),
+            (Some(codes), None) => postcard::to_extend(&(record, codes), bytes),
+            (None, None) => postcard::to_extend(record, bytes),
         };
         if written.is_err() {
             return bytes.truncate(start); // A vector takes all bytes, so this does not happen.

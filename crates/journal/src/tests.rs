@@ -482,6 +482,7 @@ fn the_codes_of_a_notice_follow_its_record_where_an_earlier_release_does_not_loo
         repetitions: 1,
         first_time: None,
         codes: None,
+        set: None,
     };
     let coded = Record {
         codes: Some("{}".into()),

@@ -4,7 +4,9 @@
 //! | module | contents | begin with |
 //! |---|---|---|
 //! | [`import`] | readers of the files that `config import` takes, and its batches | [`import::Item`] |
+//! | [`changes`] | a change that is saved for another environment, and its merge | `file`, `merge` |
 //! | [`backup`] | the backup file: one item a line, and a checksum | `item`, `whole_file` |
 
 pub mod backup;
+pub mod changes;
 pub mod import;

@@ -10,8 +10,8 @@ use crate::state::State;
 
 /// Largest number of changes of instances in one event.
 pub const MAX_CHANGES: usize = 10;
-/// Largest size of the addresses in one event, in bytes. With all other fields, an event stays below 20 KB.
-const MAX_ADDRESS_BYTES: usize = 4096;
+/// Largest size of the addresses or names in one event, in bytes. With all other fields, an event stays below 20 KB.
+const MAX_LIST_BYTES: usize = 4096;
 
 /// One event.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -191,6 +191,9 @@ pub struct ConfigData {
     pub before: Option<ConfigVersion>,
     /// The release afterwards; null for a removal.
     pub after: Option<ConfigVersion>,
+    /// The id of its set, if that has several files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<U64>,
     /// Who has made the change, and why.
     #[serde(flatten)]
     pub why: Why,
@@ -212,8 +215,11 @@ pub struct NoticeData {
     pub namespace: String,
     /// The group.
     pub group: String,
-    /// The data id.
+    /// The data id; of a set, that of its first file.
     pub name: String,
+    /// Of a set of several files: their data ids, from [`names`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<String>,
     /// The proposal or the rollout.
     pub id: U64,
     /// Who has done it; absent when the cluster has.
@@ -248,12 +254,15 @@ pub fn address(ip: &str, port: u16) -> String {
 /// The addresses of the usable instances, as many as fit into an event.
 pub fn addresses<'a>(instances: impl IntoIterator<Item = &'a Instance>) -> Vec<String> {
     let usable = instances.into_iter().filter(|instance| instance.is_usable());
+    names(usable.map(|instance| address(&instance.ip, instance.port)))
+}
+
+/// The first names, as many as fit into an event.
+pub fn names(all: impl Iterator<Item = String>) -> Vec<String> {
     let mut n_bytes = 0;
-    usable
-        .map(|instance| address(&instance.ip, instance.port))
-        .take_while(|address| {
-            n_bytes += address.len() + "\"\",".len();
-            n_bytes <= MAX_ADDRESS_BYTES
-        })
-        .collect()
+    all.take_while(|name| {
+        n_bytes += name.len() + "\"\",".len();
+        n_bytes <= MAX_LIST_BYTES
+    })
+    .collect()
 }

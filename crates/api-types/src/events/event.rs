@@ -42,6 +42,9 @@ pub struct Event {
     /// When the first of these changes happened; present if there are several.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_time: Option<Time>,
+    /// For a configuration that has changed together with others: the id of their set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<U64>,
 }
 
 // The files of the journal have the position of each kind, so a new one goes right before `Other`.

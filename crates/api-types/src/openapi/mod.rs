@@ -17,7 +17,7 @@ use crate::{
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 15] = [
+const AREAS: [(&str, &[Declaration]); 16] = [
     ("naming", naming::ENDPOINTS),
     ("fallbacks", fallbacks::ENDPOINTS),
     ("sites", sites::ENDPOINTS),
@@ -27,6 +27,7 @@ const AREAS: [(&str, &[Declaration]); 15] = [
     ("artifacts", crate::artifacts::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
+    ("changes", crate::changes::ENDPOINTS),
     ("administration", administration::ENDPOINTS),
     ("review", review::ENDPOINTS),
     ("bridge", bridge::ENDPOINTS),

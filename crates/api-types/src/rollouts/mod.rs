@@ -6,8 +6,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::preview::{RolloutApplication, RolloutPreview, RolloutService, RolloutSignal};
-use crate::configurations::{ConfigurationAttributes, ConfigurationType, PublishBody};
-use crate::{Json, May, Name, Nothing, Page, Paging, Span, Time, U64};
+use crate::changes::{ChangeItem, missing};
+use crate::configurations::{ConfigurationAttributes, ConfigurationType};
+use crate::{ApiError, Json, May, Name, Nothing, Page, Paging, Span, Time, U64};
 
 crate::endpoints! {
     /// Lists the last rollout of each configuration, the newest first. One that has ended stays for 7 days.
@@ -94,10 +95,10 @@ pub struct RolloutPlan {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RolloutBody {
-    /// The content.
-    pub content: String,
-    /// The version that the author has seen; 0 for a new configuration.
-    pub base_version: U64,
+    /// The content. Required without `items`.
+    pub content: Option<String>,
+    /// The version that the author has seen; 0 for a new configuration. Required without `items`.
+    pub base_version: Option<U64>,
     /// The steps and the health signals.
     #[serde(default)]
     pub plan: RolloutPlan,
@@ -114,21 +115,53 @@ pub struct RolloutBody {
     #[serde(default, deserialize_with = "crate::short_list::optional")]
     #[cfg_attr(test, schemars(!default))]
     pub tags: Option<Vec<String>>,
+    /// The files of a set, in place of the content, the base version and the attributes. The query names any of them.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "crate::short_list::optional"
+    )]
+    #[cfg_attr(test, schemars(!default))]
+    pub items: Option<Vec<ChangeItem>>,
 }
 
 impl RolloutBody {
-    /// The publication with which the rollout ends, and the way there.
-    pub fn into_parts(self) -> (PublishBody, RolloutPlan) {
-        let publication = PublishBody {
+    /// Rolls out these files. One has the form that earlier releases know.
+    pub fn of(items: Vec<ChangeItem>) -> Self {
+        match <[ChangeItem; 1]>::try_from(items) {
+            Ok([one]) => RolloutBody {
+                content: one.content,
+                base_version: Some(one.base_version),
+                kind: one.kind,
+                description: one.description,
+                application: one.application,
+                tags: one.tags,
+                ..RolloutBody::default()
+            },
+            Err(items) => RolloutBody {
+                items: Some(items),
+                ..RolloutBody::default()
+            },
+        }
+    }
+
+    /// The files of a request about `name`.
+    ///
+    /// # Errors
+    /// It has both forms, or neither.
+    pub fn into_items(self, name: &Name) -> Result<Vec<ChangeItem>, ApiError> {
+        if self.items.is_none() && self.content.is_none() {
+            return Err(missing("content"));
+        }
+        let one = ChangeItem {
             content: self.content,
-            base_version: self.base_version,
-            note: self.note,
             kind: self.kind,
             description: self.description,
             application: self.application,
             tags: self.tags,
+            ..ChangeItem::default()
         };
-        (publication, self.plan)
+        one.or_items(name, self.base_version, self.items)
     }
 }
 
@@ -301,7 +334,7 @@ pub struct RolloutStep {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Rollout {
-    /// The configuration.
+    /// The configuration. Of a set: the one that the request names, or else the first one. `baseVersion` and `md5` are about it.
     #[serde(flatten)]
     pub name: Name,
     /// Tells it from other rollouts of the configuration.
@@ -339,7 +372,7 @@ pub struct Rollout {
     pub added_keys: Vec<String>,
     /// The version that it replaces; 0 for a new configuration.
     pub base_version: U64,
-    /// The MD5 of its content.
+    /// The MD5 of its content; empty for a removal.
     pub md5: String,
     /// Who has started it.
     pub author: Option<String>,
@@ -351,6 +384,42 @@ pub struct Rollout {
     pub changed_at: Time,
     /// What the caller may do with it.
     pub may: May,
+    /// Of a set of several files: those that the caller may read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<RolloutFile>,
+    /// The number of its files that the caller may not read; absent for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hidden_files: Option<usize>,
+}
+
+impl Rollout {
+    /// Its file with this name, if the caller may read it.
+    pub fn file(&self, name: &Name) -> Option<RolloutFile> {
+        let named = (self.name == *name).then(|| RolloutFile {
+            name: name.clone(),
+            base_version: self.base_version,
+            md5: Some(self.md5.clone()),
+        });
+        self.files
+            .iter()
+            .find(|file| file.name == *name)
+            .cloned()
+            .or(named)
+    }
+}
+
+/// One file of a set that is rolled out.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutFile {
+    /// The configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// The version that it replaces; 0 for a new configuration.
+    pub base_version: U64,
+    /// The MD5 of its content. Null for a removal, which waits for the promotion.
+    pub md5: Option<String>,
 }
 
 /// A rollout with its live view.

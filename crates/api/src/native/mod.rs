@@ -13,6 +13,7 @@ mod administration;
 mod ai;
 mod artifacts;
 mod bridge;
+mod changes;
 mod configurations;
 mod cookie;
 mod events;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
-use rollcall_api_types::{Endpoint, May};
+use rollcall_api_types::{Endpoint, May, Name};
 use rollcall_app::audit::{Changed, Entry, short};
 use rollcall_app::request::Sender;
 use rollcall_net::client_connection::Transport;
@@ -104,6 +104,17 @@ impl Notes {
             .lock()
             .parameters
             .insert(name.to_owned(), short(&value.to_string()));
+    }
+
+    /// Names all files of a set in the entry in the audit log.
+    pub fn files(&self, names: impl Iterator<Item = Name>) {
+        let names = Vec::from_iter(names.map(|name| short(&name.to_string())));
+        if !names.is_empty() {
+            self.0
+                .lock()
+                .parameters
+                .insert("files".to_owned(), names.join(","));
+        }
     }
 
     /// Adds a header to the response.

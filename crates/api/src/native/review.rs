@@ -101,6 +101,9 @@ async fn open(request: Request<OpenProposal>) -> Result<Proposal, Failure> {
     let opened = proposals.summary(&ProposalQuery { name, id }).await?;
     request.notes.parameter("id", opened.id);
     request.notes.parameter("digest", &opened.digest);
+    request
+        .notes
+        .files(opened.files.iter().map(|file| file.name.clone()));
     Ok(opened)
 }
 
@@ -115,9 +118,10 @@ async fn approve(request: Request<ApproveProposal>) -> Result<Approved, Failure>
     if let Some(remark) = &request.body.remark {
         request.notes.parameter("remark", remark);
     }
-    Ok(proposals(&request.app, &request.sender)
-        .approve(&request.query, request.body)
-        .await?)
+    let proposals = proposals(&request.app, &request.sender);
+    let files = proposals.summary(&request.query).await?.files;
+    request.notes.files(files.into_iter().map(|file| file.name));
+    Ok(proposals.approve(&request.query, request.body).await?)
 }
 
 async fn reject(request: Request<RejectProposal>) -> Result<(), Failure> {

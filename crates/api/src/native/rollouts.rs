@@ -80,6 +80,9 @@ async fn begin(request: Request<StartRollout>) -> Result<Rollout, Failure> {
     )
     .await?;
     request.notes.parameter("id", started.id);
+    request
+        .notes
+        .files(started.files.iter().map(|file| file.name.clone()));
     request.notes.parameter("steps", started.plan.steps.join(","));
     request
         .notes

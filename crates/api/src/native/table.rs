@@ -19,6 +19,7 @@ static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
         super::artifacts::rows(),
         events::rows(),
         configurations::rows(),
+        super::changes::rows(),
         review::rows(),
         administration::rows(),
         bridge::rows(),

@@ -70,6 +70,7 @@ impl From<RequestError> for RestoreError {
             RequestError::Api(error) => error.into(),
             RequestError::Configuration(refusal) => refusal.into(),
             RequestError::Node(error) => error.into(),
+            RequestError::InFile(_, error) => (*error).into(),
             RequestError::Unreadable(_) | RequestError::Unwritable(_) => {
                 ApiError::new(ErrorCode::Forbidden, error).into()
             }
@@ -231,7 +232,7 @@ impl Restore<'_> {
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Secret(item) => restore_secret(self.0, &item).await?,
             Known::Rule(item) => put_rule(self.0, restorable_rule(self.0, &item)?).await?,
-            Known::Proposal(item) => restore_proposal(self.0, *item).await?,
+            Known::Proposal(item) => restore_proposal(self.0, &item).await?,
             Known::Override(service, row, value) => {
                 exec.with_node(|node, turn| node.registry().restore_override(&service, &row, value, turn));
             }

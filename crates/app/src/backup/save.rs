@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rollcall_consensus::parts::Part;
 use rollcall_consensus::parts::baselines;
-use rollcall_consensus::parts::configurations;
+use rollcall_consensus::parts::configurations::{self, Release};
 use rollcall_consensus::parts::proposals;
 use rollcall_consensus::parts::rollouts;
 use rollcall_consensus::parts::secrets::{self, VersionId};
@@ -364,9 +364,14 @@ impl Backup {
                     .now
                     .map(|rule| Item::Fallback(FallbackItem::new(change.key, rule))));
             }
-            Change::Configuration(_) | Change::Proposal(_) if !self.has_configurations => return Ok(None),
+            Change::Configuration(_) | Change::Proposal(_) | Change::Rollout(_)
+                if !self.has_configurations =>
+            {
+                return Ok(None);
+            }
             Change::Configuration(change) => return self.configuration(change).await,
-            Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) | Change::Secret(_) => {
+            Change::Rollout(change) => return self.rollout(change).await,
+            Change::Notice(..) | Change::ClosedProposal(_) | Change::Secret(_) => {
                 return Ok(None);
             }
             Change::Proposal(change) => return self.proposal(change).await,
@@ -408,13 +413,49 @@ impl Backup {
         let Some(proposal) = now else {
             return Ok(None);
         };
+        let own = proposal.clone();
+        let texts = self
+            .contents
+            .read(move |rows| proposals::contents(rows, id, &own));
+        let texts = texts.await.map_err(BackupError::Store)?;
+        let texts = texts.ok_or_else(|| BackupError::Content(proposal.files.first().key.clone()))?;
+        Ok(Some(saved_proposal(id, *proposal, texts)?))
+    }
+
+    /// An open rollout with its gray releases.
+    async fn rollout(&self, change: rollouts::Change) -> Result<Option<Item>, BackupError> {
+        let Some(rollout) = change.now.filter(|rollout| rollout.is_gray) else {
+            return Ok(None);
+        };
+        let mut contents = Vec::new();
+        for key in rollout.files.iter().map(|file| &file.key) {
+            let Some(id) = rollout.release_id(key) else {
+                continue;
+            };
+            let of = key.clone();
+            let gray = self.contents.read(move |rows| rollouts::release(rows, &of, id));
+            let gray = gray.await.map_err(BackupError::Store)?;
+            let gray = gray.ok_or_else(|| BackupError::Content(key.clone()))?;
+            let text = self.text(key, gray.version).await?;
+            contents.push(ConfigurationItem::new(
+                key.clone(),
+                Release {
+                    audience: None,
+                    ..gray
+                },
+                text,
+            ));
+        }
+        Ok(saved_rollout(*rollout, contents)?)
+    }
+
+    async fn text(&self, key: &configurations::Key, version: u64) -> Result<String, BackupError> {
         let text = self
             .contents
-            .read(move |rows| proposals::text(rows, id))
-            .await
-            .map_err(BackupError::Store)?;
-        let text = text.ok_or_else(|| BackupError::Content(proposal.key.clone()))?;
-        Ok(Some(saved_proposal(id, *proposal, text)?))
+            .read(move |rows| configurations::text(rows, version));
+        let text = text.await.map_err(BackupError::Store)?;
+        let text = text.and_then(|text| String::from_utf8(text).ok());
+        text.ok_or_else(|| BackupError::Content(key.clone()))
     }
 
     /// A release of a configuration with its text.
@@ -427,24 +468,14 @@ impl Backup {
         else {
             return Ok(None);
         };
-        let version = release.version;
-        let text = self
-            .contents
-            .read(move |rows| configurations::text(rows, version))
-            .await
-            .map_err(BackupError::Store)?;
-        let text = text.and_then(|text| String::from_utf8(text).ok());
-        let text = text.ok_or_else(|| BackupError::Content(key.clone()))?;
         if release.audience.is_some() {
             let of = key.clone();
-            let found = self.contents.read(move |rows| rollouts::last(rows, &of)).await;
-            if let Some(rollout) = found
-                .map_err(BackupError::Store)?
-                .filter(|rollout| rollout.is_gray)
-            {
-                return Ok(Some(saved_rollout(key, *release, text, rollout)?));
+            let is_of_rollout = self.contents.read(move |rows| rollouts::is_open(rows, &of));
+            if is_of_rollout.await.map_err(BackupError::Store)? {
+                return Ok(None);
             }
         }
+        let text = self.text(&key, release.version).await?;
         Ok(Some(Item::Configuration(Box::new(ConfigurationItem::new(
             key, *release, text,
         )))))

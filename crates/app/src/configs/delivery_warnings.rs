@@ -36,7 +36,7 @@ pub(super) async fn of(
         let version = name.to_string();
         ContentFinding::UndecryptableSecret { version }
     }));
-    let (mut denied, missing) = listeners::present(app, sender, key).await;
+    let (mut denied, missing) = listeners::present(app, sender, std::slice::from_ref(key)).await;
     let releases = app.configurations().table().releases(key);
     denied.retain(|listener| {
         let present = releases.for_reader(&listener.reader());

@@ -327,7 +327,7 @@ impl Editor<'_> {
             origin: configurations.origin(&writer, self.exec),
         };
         match configurations.submit(vec![edit], &writer, self.exec).await? {
-            Outcome::Published { version } => Ok(U64(version)),
+            Outcome::Published { version } | Outcome::Together { id: version } => Ok(U64(version)),
             Outcome::Removed | Outcome::Done => Ok(U64(0)),
             Outcome::Forbidden(violation) => Err(configurations.forbidden(violation).into()),
             Outcome::RollingOut => Err(Refusal::RollingOut.into()),

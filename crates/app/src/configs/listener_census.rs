@@ -10,7 +10,7 @@ use rollcall_core::ConfigurationKey;
 /// Asks the cluster for listeners.
 pub(crate) trait ListenerCensus: Debug + Send + Sync {
     /// Whether anybody listens to a configuration.
-    fn listeners<'a>(&'a self, key: &'a ConfigurationKey) -> BoxFuture<'a, Listeners>;
+    fn listeners<'a>(&'a self, keys: &'a [ConfigurationKey]) -> BoxFuture<'a, Listeners>;
 
     /// The listeners that may not read its secrets, each with its name for people.
     fn without_secrets<'a>(&'a self, key: &'a ConfigurationKey) -> BoxFuture<'a, Vec<(Reader, String)>>;

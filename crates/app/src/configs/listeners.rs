@@ -3,7 +3,7 @@
 //! Members only say what their listeners have. The member that asks judges all of them by its own releases, so that the
 //! counts refer to one version.
 
-use std::collections::BTreeSet;
+use std::collections::HashMap;
 
 use rollcall_api_types::configurations::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
@@ -33,9 +33,14 @@ const FETCH_TIME: u64 = 10_000;
 /// By how many milliseconds the rounding of times can shift two ages against each other.
 const AGE_ROUNDING: u64 = 3;
 
-/// Asks a member for its listeners to a configuration.
+/// Asks a member for its listeners to a configuration, or to any file of a set.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ListenersQuestion(Name);
+pub struct ListenersQuestion {
+    #[serde(flatten)]
+    first: Name,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    further: Vec<Name>,
+}
 
 /// A listener in the answer of a member. Times are ages in milliseconds, so clocks need not agree.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -60,6 +65,12 @@ pub struct Listening {
     /// True when it may get the secrets of the configuration.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) receives_secrets: bool,
+    /// The index of the first file of the question to which it listens. `md5` is about that one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    file: Option<usize>,
+    /// What it has of the further ones to which it listens, by their indexes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    further: Vec<(usize, Option<String>)>,
 }
 
 impl Question for ListenersQuestion {
@@ -67,25 +78,33 @@ impl Question for ListenersQuestion {
     type Answer = Vec<Listening>;
 
     async fn answer(self, app: &Application, scope: Scope) -> Vec<Listening> {
-        let Some(key) = key_of(&self.0).ok().filter(|key| scope.shows(key)) else {
+        let names = [self.first].into_iter().chain(self.further);
+        let keys = names.map(|name| key_of(&name).ok().filter(|key| scope.shows(key)));
+        let Some(keys) = keys.collect::<Option<Vec<_>>>() else {
             return Vec::new();
         };
         let exec = app.executor().clone();
         let scan = move |node: &Node, _| {
-            let (listeners, now) = (&node.configurations, exec.now());
-            // In this order, a poll that is answered in between comes twice, and is never missed.
-            let mut found = listeners.progress(&key, now);
-            let polls: BTreeSet<u64> = found
-                .iter()
-                .filter(|one| one.poll.is_some())
-                .map(|one| one.number)
-                .collect();
-            let answered = listeners.progress_of_answered(&key, now).into_iter();
-            found.extend(answered.filter(|one| !polls.contains(&one.number)));
-            found
-                .into_iter()
-                .map(|one| Listening::new(one, &key, node, now))
-                .collect()
+            let (mut all, mut places) = (Vec::<Listening>::new(), HashMap::new());
+            for (index, key) in keys.iter().enumerate() {
+                let (listeners, now) = (&node.configurations, exec.now());
+                // In this order, a poll that is answered in between comes twice, and is never missed.
+                let found = listeners.progress(key, now);
+                for one in found.into_iter().chain(listeners.progress_of_answered(key, now)) {
+                    let place = *places
+                        .entry((one.poll.is_some(), one.number))
+                        .or_insert(all.len());
+                    match all.get_mut(place) {
+                        Some(known) if known.last_file() == index => {}
+                        Some(known) => known.further.push((index, one.md5.map(|md5| hex(&md5)))),
+                        None => all.push(Listening {
+                            file: (index > 0).then_some(index),
+                            ..Listening::new(one, key, node, now)
+                        }),
+                    }
+                }
+            }
+            all
         };
         app.scans().page(scan).await
     }
@@ -108,7 +127,23 @@ impl Listening {
             remote: progress.remote_ip,
             keys: progress.listens_to,
             poll: progress.poll.map(Poll::from),
+            file: None,
+            further: Vec::new(),
         }
+    }
+
+    fn last_file(&self) -> usize {
+        self.further
+            .last()
+            .map(|(index, _)| *index)
+            .or(self.file)
+            .unwrap_or(0)
+    }
+
+    /// True when it has these contents of all files to which it listens. They are in the order of the question.
+    pub(crate) fn has_all(&self, md5s: &[String]) -> bool {
+        let has = |index: usize, md5: &Option<String>| md5.as_ref() == md5s.get(index);
+        has(self.file.unwrap_or(0), &self.md5) && self.further.iter().all(|(index, md5)| has(*index, md5))
     }
 
     /// Its address and its application, for people.
@@ -181,7 +216,7 @@ pub async fn page(
 ) -> Result<ListenersPage, RequestError> {
     let key = key_of(&query.name)?;
     query.paging.after::<(String, String, String)>()?;
-    let told = Told::ask(app, sender, query.name.clone()).await;
+    let told = Told::ask(app, sender, query.name.clone(), Vec::new()).await;
     let (releases, now) = (app.configurations().table.releases(&key), app.executor().now());
     let (app_of_scan, query) = (app.clone(), query.clone());
     let merge = move |_: &Node, _| {
@@ -215,13 +250,17 @@ pub async fn page(
     app.scans().page(merge).await
 }
 
-/// The listeners at all members, without long polls whose clients have not come back.
+/// The listeners to any of these configurations at all members, without long polls whose clients have not come back.
 pub(crate) async fn present(
     app: &Application,
     sender: &Sender,
-    key: &ConfigurationKey,
+    keys: &[ConfigurationKey],
 ) -> (Vec<Listening>, Vec<MissingMember>) {
-    let (all, missing) = Told::ask(app, sender, name_of(key)).await.merged();
+    let mut names = keys.iter().map(name_of);
+    let Some(first) = names.next() else {
+        return Default::default();
+    };
+    let (all, missing) = Told::ask(app, sender, first, names.collect()).await.merged();
     let all = all.into_iter().map(|(_, one)| one);
     let is_present = |one: &Listening| one.answered().is_none_or(|age| age < FETCH_TIME);
     (all.filter(is_present).collect(), missing)
@@ -235,9 +274,9 @@ struct Told {
 }
 
 impl Told {
-    async fn ask(app: &Application, sender: &Sender, name: Name) -> Self {
+    async fn ask(app: &Application, sender: &Sender, first: Name, further: Vec<Name>) -> Self {
         let began = app.executor().now().mono;
-        let asked = ask_all(app, sender, ListenersQuestion(name)).await;
+        let asked = ask_all(app, sender, ListenersQuestion { first, further }).await;
         let skew = app.executor().now().mono.since(began).0 + AGE_ROUNDING;
         Told { asked, skew }
     }

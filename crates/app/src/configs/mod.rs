@@ -12,6 +12,7 @@
 //! | `missing.rs`, `marks.rs` | the names that an import or a new store still lacks |
 //! | `syntax_check.rs`, `harms.rs` | refuse a text with a wrong syntax; one that cuts off listeners, or undoes an encryption |
 //! | `delivery_warnings.rs` | who would not get a content because of its secrets |
+//! | [`changes`] | change sets: publishes, lists, undoes, saves and merges them |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs`, `undo.rs`, `unchanged.rs` | makes a gray release the formal one; undoes the last change; finds publications that change nothing |
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
@@ -31,6 +32,7 @@ pub(crate) mod baselines;
 pub mod batch;
 mod change_counts;
 mod changed_keys;
+pub mod changes;
 mod check;
 pub mod client_copies;
 pub mod clone;

@@ -1,6 +1,6 @@
 //! Why a request of the native API about configurations fails.
 
-use rollcall_api_types::ApiError;
+use rollcall_api_types::{ApiError, Name};
 use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::StoreError;
 use rollcall_core::{AboveLimit, Violation};
@@ -26,6 +26,19 @@ pub enum RequestError {
     /// The caller may not write this one.
     #[error("this call needs the permission w on {0}")]
     Unwritable(String),
+    /// One file of a set has this error.
+    #[error("{0}: {1}")]
+    InFile(Box<Name>, Box<RequestError>),
+}
+
+impl RequestError {
+    /// The same error about one of so many files. With several, it names that one.
+    pub(crate) fn in_file(self, name: &Name, n_files: usize) -> Self {
+        match n_files {
+            0 | 1 => self,
+            _ => RequestError::InFile(Box::new(name.clone()), Box::new(self)),
+        }
+    }
 }
 
 /// Checks a resource that a request reads beside the one that admission control has checked.

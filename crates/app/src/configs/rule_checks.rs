@@ -1,10 +1,12 @@
 //! What surrounds the store's decision on rules: finds out whom a change reaches, and explains a refusal.
 
+use std::slice;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 use rollcall_configs::draft::{is_encrypted, table_key};
 use rollcall_configs::rule_refusal::{Hindrance, Listeners, RuleRefusal};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::rules::{Exemption, RuleViolation};
 use rollcall_consensus::parts::configurations::{self as part, Edit, Key};
 use rollcall_core::ConfigurationKey;
@@ -18,24 +20,27 @@ impl Configurations {
         self.census.get_or_init(|| census);
     }
 
-    /// Whether anybody listens to a configuration. During a bridge, clients of Nacos may.
-    pub(crate) async fn listeners(&self, key: &ConfigurationKey) -> Listeners {
-        match self.census.get().filter(|_| self.upstream.read().is_none()) {
-            Some(census) => census.listeners(key).await,
-            None => Listeners::Present,
-        }
+    /// Whether anybody listens to one of these configurations. During a bridge, clients of Nacos may.
+    pub(crate) async fn listeners(&self, keys: &[ConfigurationKey]) -> Listeners {
+        let Some(census) = self.census.get().filter(|_| self.upstream.read().is_none()) else {
+            return Listeners::Present;
+        };
+        census.listeners(keys).await
     }
 
-    /// The same, but asks only where the answer can change the decision on an edit.
-    pub(crate) async fn listeners_for_rules(&self, key: &Key, exemption: &Exemption) -> Listeners {
+    /// The same, but asks only where the answer can change the decision on their edits.
+    pub(crate) async fn listeners_for_rules(&self, keys: &[Key], exemption: &Exemption) -> Listeners {
         let passes = exemption.is_copy || exemption.is_rollout || exemption.override_reason.is_some();
         let rules = self.table.rules();
-        let needs_rollout = rules
-            .iter()
-            .any(|rule| rule.rollout.is_some() && rule.holds_for(key, &exemption.roles));
-        match needs_rollout && !passes {
-            true => self.listeners(&table_key(key)).await,
-            false => Listeners::Present,
+        let needs_rollout = |key: &&Key| {
+            rules
+                .iter()
+                .any(|rule| rule.rollout.is_some() && rule.holds_for(key, &exemption.roles))
+        };
+        let ruled = Vec::from_iter(keys.iter().filter(needs_rollout).map(table_key));
+        match ruled.is_empty() || passes {
+            true => Listeners::Present,
+            false => self.listeners(&ruled).await,
         }
     }
 
@@ -51,26 +56,40 @@ impl Configurations {
         if exemption.is_copy || !keys.clone().any(is_ruled) {
             return None;
         }
-        let asking: Vec<_> = keys.map(|key| self.listeners_for_rules(key, exemption)).collect();
+        let asking: Vec<_> = keys
+            .map(|key| self.listeners_for_rules(slice::from_ref(key), exemption))
+            .collect();
         Some(join_all(asking).await)
     }
 
     /// Asks this member's copy of the store whether the rules allow an edit.
-    pub(crate) async fn check_rules(&self, mut edit: Edit, exemption: Exemption) -> Result<Edit, Refusal> {
-        if self.table.rules().is_empty() {
-            return Ok(edit);
-        }
-        let listeners = self.listeners_for_rules(edit.action.key(), &exemption).await;
-        let reach = listeners.reach();
-        let checked = self
-            .history
-            .read(move |rows| Ok(part::check_rules(rows, &mut edit, &exemption, reach)?.map(|()| edit)));
-        checked.await?.map_err(|violation| {
+    pub(crate) async fn check_rules(&self, edit: Edit, exemption: Exemption) -> Result<Edit, Refusal> {
+        let (listeners, checked) = self.unmet_rule(edit, exemption).await?;
+        checked.map_err(|violation| {
             self.refuse(RuleRefusal {
                 listeners,
                 ..RuleRefusal::from(*violation)
             })
         })
+    }
+
+    /// The same without a refusal. Also returns whom the edit reaches.
+    pub(super) async fn unmet_rule(
+        &self,
+        mut edit: Edit,
+        exemption: Exemption,
+    ) -> Result<(Listeners, Result<Edit, Box<RuleViolation>>), StoreError> {
+        if self.table.rules().is_empty() {
+            return Ok((Listeners::Present, Ok(edit)));
+        }
+        let listeners = self
+            .listeners_for_rules(slice::from_ref(edit.action.key()), &exemption)
+            .await;
+        let reach = listeners.reach();
+        let checked = self
+            .history
+            .read(move |rows| Ok(part::check_rules(rows, &mut edit, &exemption, reach)?.map(|()| edit)));
+        Ok((listeners, checked.await?))
     }
 
     /// As [`Configurations::refuse`], where nobody has asked for listeners.

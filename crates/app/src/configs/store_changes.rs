@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rollcall_configs::draft::table_key;
-use rollcall_configs::table::{Reader, Releases};
+use rollcall_configs::table::{Reader, Releases, Replaced};
 use rollcall_consensus::parts::configurations::{Change, ReleaseKey};
 use rollcall_core::ConfigurationKey;
 use rollcall_node::{Node, Turn};
@@ -25,32 +25,24 @@ impl Configurations {
         self.table.begin_reload();
     }
 
-    /// Takes a change of the store, and tells everybody who listens.
-    pub fn apply_change(&self, change: Change, node: &Node, turn: &mut Turn<'_>) {
-        if matches!(change, Change::Complete) {
+    /// Tells everybody who listens of a change that the table has taken, with this result.
+    pub fn announce(&self, change: &Change, replaced: Option<Replaced>, node: &Node, turn: &mut Turn<'_>) {
+        let (key, which, now) = match change {
+            Change::Release { key, which, now } => (key, which, now),
             // The accounts have come with the configurations.
-            node.refused_clients.redo_now(turn);
-        }
-        if let Change::Marked(key, mark) = &change {
-            self.take_mark(&table_key(key), *mark);
-        }
-        let Change::Release { key, which, now } = &change else {
-            self.table.apply_change(change);
-            return;
+            Change::Complete => return node.refused_clients.redo_now(turn),
+            Change::Marked(key, mark) => return self.take_mark(&table_key(key), *mark),
+            Change::Recorded(_) | Change::Rules(_) | Change::Set(_) => return,
         };
         let is_formal = *which == ReleaseKey::Formal;
-        let formal = is_formal.then(|| (table_key(key), now.is_none()));
-        let rolled_out = Some(table_key(key)).filter(|key| self.rollouts.contains(key));
-        let before_step = rolled_out.map(|key| self.table.releases(&key));
-        let group = key.group.clone();
-        let changed = self.table.apply_change(change);
-        if let Some((key, is_removed)) = formal {
-            self.follow_in_marks(&key, is_removed, turn.now);
+        if is_formal {
+            self.follow_in_marks(&table_key(key), now.is_none(), turn.now);
         }
         for watch in self.group_watches.read().iter() {
-            watch.note(Some(&group));
+            watch.note(Some(&key.group));
         }
-        if let Some(key) = changed {
+        if let Some(Replaced { key, before }) = replaced {
+            let before_step = before.filter(|_| self.rollouts.contains(&key));
             if is_formal || before_step.is_none() {
                 self.changes.note(&key);
             }

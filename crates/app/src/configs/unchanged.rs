@@ -23,6 +23,12 @@ impl Configurations {
         Ok(is_alike && self.text(release.version).await? == publication.text)
     }
 
+    /// True when two releases have the same text and attributes.
+    pub(super) async fn are_alike(&self, one: &Release, other: &Release) -> Result<bool, Refusal> {
+        let is_alike = one.md5 == other.md5 && said(&one.attributes) == said(&other.attributes);
+        Ok(is_alike && self.text(one.version).await? == self.text(other.version).await?)
+    }
+
     /// The version of the formal release, if the edits only publish it once more during a rollout, which that would end. Only
     /// a reader may learn this.
     pub(super) async fn repeated_beside_rollout(

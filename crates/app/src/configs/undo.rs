@@ -4,7 +4,7 @@ use rollcall_configs::draft::Draft;
 use rollcall_configs::table::Releases;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{
-    Audience, ChangeKind, Condition, Entry, ReleaseKey, first_number, version_of,
+    Attributes, Audience, ChangeKind, Condition, Entry, ReleaseKey, first_number, version_of,
 };
 use rollcall_consensus::parts::rollouts;
 use rollcall_core::ConfigurationKey;
@@ -42,12 +42,12 @@ impl Configurations {
             return self.undo_creation(key, last.which, author, exec).await;
         }
         if last.which == ReleaseKey::Beta {
-            let stored_key = last.key.clone();
-            let rollout = self
+            let (stored_key, id) = (last.key.clone(), last.release.id);
+            if self
                 .history
-                .read(move |rows| rollouts::last(rows, &stored_key))
-                .await?;
-            if rollout.is_some_and(|rollout| rollout.id == last.release.id) {
+                .read(move |rows| rollouts::has_made(rows, &stored_key, id))
+                .await?
+            {
                 if last.what == ChangeKind::Removed {
                     return Err(Refusal::WithdrawnRollout);
                 }
@@ -61,16 +61,7 @@ impl Configurations {
             Some(Audience::Tag(tag)) => (None, Some(tag)),
             None => (None, None),
         };
-        let mut attributes = last.release.attributes;
-        // These two would stay as they are if the publication did not mention them.
-        if let Some(now) = releases.get(&last.which) {
-            if now.attributes.app.is_some() {
-                attributes.app.get_or_insert_default();
-            }
-            if now.attributes.tags.is_some() {
-                attributes.tags.get_or_insert_default();
-            }
-        }
+        let attributes = self.restoring(key, &last.which, last.release.attributes);
         let draft = Draft {
             namespace: key.namespace().to_owned(),
             group: key.group().to_owned(),
@@ -87,6 +78,25 @@ impl Configurations {
         };
         self.publish(draft, exec).await?;
         Ok(true)
+    }
+
+    /// The attributes with which a publication brings back these former ones.
+    pub(super) fn restoring(
+        &self,
+        key: &ConfigurationKey,
+        which: &ReleaseKey,
+        mut attributes: Attributes,
+    ) -> Attributes {
+        // These two would stay as they are if the publication did not mention them.
+        if let Some(now) = self.table.releases(key).get(which) {
+            if now.attributes.app.is_some() {
+                attributes.app.get_or_insert_default();
+            }
+            if now.attributes.tags.is_some() {
+                attributes.tags.get_or_insert_default();
+            }
+        }
+        attributes
     }
 
     /// Removes a release. It is a conflict if somebody else was faster.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rollcall_configs::draft::table_key;
 use rollcall_configs::rule_refusal::{Listeners, RuleRefusal};
 use rollcall_configs::writer::Writer;
-use rollcall_consensus::parts::configurations::rules::Exemption;
+use rollcall_consensus::parts::configurations::rules::{Exemption, Reach};
 use rollcall_consensus::parts::configurations::{
     Action, Authorship, Command, Edit, Kept, Outcome, ReleaseKey,
 };
@@ -94,6 +94,23 @@ impl Configurations {
         }
     }
 
+    /// Makes the changes of a set whose contents are checked. Only one file can be passed to an upstream server.
+    pub(super) async fn submit_set(
+        &self,
+        edits: Vec<Edit>,
+        writer: &Writer,
+        exec: &Executor,
+    ) -> Result<Outcome, Refusal> {
+        if edits.len() == 1 {
+            return self.submit(edits, writer, exec).await;
+        }
+        let exemption = exemption(writer, exec);
+        let listeners = self.listeners_if_ruled(&edits, &exemption).await;
+        let listeners = listeners.unwrap_or_else(|| vec![Listeners::Present; edits.len()]);
+        self.write_ruled(edits, listeners, exemption, &Command::change_set)
+            .await
+    }
+
     /// The checks of a content that hold for every API.
     pub(super) async fn check_content(
         &self,
@@ -160,9 +177,10 @@ impl Configurations {
         instances: Vec<instances::Command>,
     ) -> Result<Outcome, Refusal> {
         if !self.table.rules().is_empty()
-            && let Some(outcome) = Box::pin(self.write_ruled(&edits, &exemption, &instances)).await?
+            && let Some(listeners) = Box::pin(self.listeners_if_ruled(&edits, &exemption)).await
         {
-            return self.accepted(outcome);
+            let command = |edits, exemption| Command::RuledBatch(edits, exemption, instances.clone());
+            return Box::pin(self.write_ruled(edits, listeners, exemption, &command)).await;
         }
         let outcome = match instances.is_empty() {
             true => self.write_plain(edits, exemption).await?,
@@ -182,34 +200,29 @@ impl Configurations {
         }
     }
 
-    /// Writes edits with their reach. Does nothing if no rule holds for them.
+    /// Writes edits with their reach.
     async fn write_ruled(
         &self,
-        edits: &[Edit],
-        exemption: &Exemption,
-        instances: &[instances::Command],
-    ) -> Result<Option<Outcome>, Refusal> {
-        let Some(listeners) = self.listeners_if_ruled(edits, exemption).await else {
-            return Ok(None);
-        };
+        edits: Vec<Edit>,
+        listeners: Vec<Listeners>,
+        exemption: Exemption,
+        command: &(dyn Fn(Vec<(Edit, Reach)>, Exemption) -> Command + Sync),
+    ) -> Result<Outcome, Refusal> {
+        let keys = Vec::from_iter(edits.iter().map(|edit| edit.action.key().clone()));
         let ruled = edits
-            .iter()
-            .cloned()
+            .into_iter()
             .zip(listeners.iter().map(Listeners::reach))
             .collect();
-        let outcome = self
-            .write(Command::RuledBatch(ruled, exemption.clone(), instances.to_vec()))
-            .await?;
-        let Outcome::Forbidden(violation) = outcome else {
-            return Ok(Some(outcome));
+        let is_undo = exemption.reverts;
+        let violation = match self.write(command(ruled, exemption)).await? {
+            Outcome::Forbidden(violation) => violation,
+            outcome => return self.accepted(outcome),
         };
-        let refused = edits
-            .iter()
-            .zip(listeners)
-            .find(|(edit, _)| *edit.action.key() == violation.key);
+        let refused = keys.iter().zip(listeners).find(|(key, _)| **key == violation.key);
         Err(self.refuse(RuleRefusal {
             listeners: refused.map_or(Listeners::Present, |(_, listeners)| listeners),
-            is_undo: exemption.reverts,
+            is_undo,
+            is_set: keys.len() > 1,
             ..RuleRefusal::from(*violation)
         }))
     }

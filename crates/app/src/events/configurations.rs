@@ -1,8 +1,10 @@
 //! Makes events of the changes of configurations, and of the notices about their proposals and rollouts.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use rollcall_api_types::events::EventValues;
+use rollcall_configs::draft::table_key;
 use rollcall_consensus::parts::configurations::{ChangeKind, Entry, Recorded, ReleaseKey};
 use rollcall_consensus::parts::notices::{Notice, NoticeKind};
 use rollcall_core::events::{
@@ -13,8 +15,8 @@ use rollcall_node::Node;
 use smol_str::format_smolstr;
 
 /// Records the event of a new entry in the history. Its time comes from the entry alone, so it has the same id at all
-/// members, and also when the store applies the entry again after a restart.
-pub(crate) fn record(node: &Node, recorded: &Recorded) {
+/// members, and also when the store applies the entry again after a restart. `set` has the versions of the last set of several files.
+pub(crate) fn record(node: &Node, recorded: &Recorded, set: &Range<u64>) {
     let Entry {
         key,
         which,
@@ -46,6 +48,7 @@ pub(crate) fn record(node: &Node, recorded: &Recorded) {
         },
         before,
         after,
+        set: set.contains(&recorded.version).then_some(set.start),
     };
     let author = Author {
         user: by.user.clone(),
@@ -62,7 +65,8 @@ pub(crate) fn record(node: &Node, recorded: &Recorded) {
     });
 }
 
-/// Records the event of the notice with this number, which has the same id at all members too.
+/// Records the events of the notice with this number, which have the same ids at all members too. Each file gets its own,
+/// because permissions and timelines are those of one configuration.
 pub(crate) fn record_notice(node: &Node, number: u64, notice: Notice) {
     let milestone = match notice.kind {
         NoticeKind::ProposalOpened => Milestone::ProposalOpened,
@@ -73,20 +77,22 @@ pub(crate) fn record_notice(node: &Node, number: u64, notice: Notice) {
         NoticeKind::RolloutStopped => Milestone::RolloutStopped,
         NoticeKind::RolloutAlarm => Milestone::RolloutAlarm,
     };
-    let key = ConfigurationKey::new(&notice.key.namespace, &notice.key.group, &notice.key.data_id);
     let author = Author {
         user: notice.by.user,
         ip: notice.by.ip.parse().ok(),
         reason: notice.reason.map(|reason| limits::clipped(&reason).into()),
     };
-    node.registry().events().record(Event {
-        change: Change::Notice(Box::new(key), milestone, codes(&notice.details)),
-        provenance: Provenance {
-            time: clock::event_time(Millis(notice.time), number),
-            by: Some(Arc::new(author)),
-            ..Provenance::at(MemberId::default(), Cause::Operator)
-        },
-    });
+    let (author, codes) = (Arc::new(author), codes(&notice.details));
+    for key in &notice.keys {
+        node.registry().events().record(Event {
+            change: Change::Notice(Box::new(table_key(key)), milestone, codes.clone()),
+            provenance: Provenance {
+                time: clock::event_time(Millis(notice.time), number),
+                by: Some(author.clone()),
+                ..Provenance::at(MemberId::default(), Cause::Operator)
+            },
+        });
+    }
 }
 
 /// Those details of a notice that an event has as its values, as JSON; or nothing.

@@ -135,6 +135,7 @@ pub fn event(record: &Record) -> Event {
             .or_else(|| serde_json::from_str(record.codes.as_ref()?).ok()),
         repetitions: record.repetitions,
         first_time: record.first_time.map(time),
+        change: record.set.map(U64),
     }
 }
 

@@ -79,6 +79,7 @@ pub(super) mod tests {
             repetitions: 1,
             first_time: None,
             codes: None,
+            set: None,
         }
     }
 

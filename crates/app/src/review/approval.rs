@@ -1,22 +1,27 @@
 //! Approves a proposal, which publishes it or starts its rollout.
 
-use rollcall_api_types::review::{ApprovalBody, Approved, ProposalDetails, ProposalOutcome, ProposalQuery};
-use rollcall_api_types::{ApiError, U64};
-use rollcall_configs::draft::table_key;
+use rollcall_api_types::changes::ChangeItem;
+use rollcall_api_types::review::{ApprovalBody, Approved, ProposalDetails, ProposalQuery};
+use rollcall_api_types::{ApiError, ErrorDetail, U64};
+use rollcall_configs::draft::{store_key, table_key};
 use rollcall_configs::risk::Risk;
 use rollcall_configs::rule_refusal::Listeners;
 use rollcall_consensus::parts::configurations::rules::{Exemption, Requirement};
 use rollcall_consensus::parts::configurations::{Author, AuthorName, Edit};
+use rollcall_consensus::parts::proposals::closed::Ending;
 use rollcall_consensus::parts::proposals::{Closing, Command, Effect, Outcome, Proposal};
+use vec1::Vec1;
 
-use super::proposal_view::end_of;
-use super::proposals::{Proposals, not_open};
+use super::proposal_view::{approved, details_of};
+use super::proposals::{Proposals, keys_in, not_open};
 use super::stored_proposals::StoredProposal;
+use crate::configs::api_values::{key_of, name_of};
+use crate::configs::changes::checks::check_writable;
+use crate::configs::edit::Editor;
 use crate::configs::request_error::RequestError;
 use crate::request::sender::Sender;
 use crate::rollouts::start;
-use crate::rules::{rollout_rules, second_user};
-use crate::store::documents::proposal_details::StoredDetails;
+use crate::rules::second_user;
 
 impl Proposals<'_> {
     /// Approves a proposal. Admission control has checked the right to write.
@@ -26,6 +31,7 @@ impl Proposals<'_> {
     pub async fn approve(self, query: &ProposalQuery, body: ApprovalBody) -> Result<Approved, RequestError> {
         let stored = self.find(query).await?;
         let closing = self.closing(query.id, body.remark)?;
+        check_writable(self.sender, &keys_in(stored.proposal()))?;
         second_user::check(&self.sender.identity, stored.proposal())?;
         if stored.proposal().digest != body.digest {
             let why = format!(
@@ -43,9 +49,9 @@ impl Proposals<'_> {
         };
         // The request may be a repeated one, or somebody else has been faster.
         match self.app.proposals().closed.get(&query.id.0) {
-            Some(closed) if end_of(&closed).outcome == ProposalOutcome::Approved => {
-                Ok(end_of(&closed).approved)
-            }
+            Some(closed) if matches!(closed.ending, Ending::Applied(_) | Ending::RolledOut(_)) => Ok(
+                approved(&closed.proposal, &store_key(&key_of(&query.name)?), closed.ending),
+            ),
             Some(closed) => Err(not_open(query.id, Some(&closed)).into()),
             None => Err(failure),
         }
@@ -64,22 +70,37 @@ impl Proposals<'_> {
             override_reason: self.sender.override_reason.clone(),
             ..Exemption::default()
         };
-        let details = ProposalDetails::from(StoredDetails::of(query.id.0, open)?);
-        let key = table_key(&open.key);
-        let listeners = match details.plan {
-            Some(_) => configurations.listeners(&key).await,
-            None => configurations.listeners_for_rules(&open.key, &exemption).await,
+        let details = details_of(query.id.0, open)?;
+        let plan = details.iter().find_map(|details| details.plan.clone());
+        let with_content = Vec::from_iter(
+            open.files
+                .iter()
+                .filter(|file| !file.removes)
+                .map(|file| file.key.clone()),
+        );
+        let listeners = match plan {
+            Some(_) => {
+                configurations
+                    .listeners(&Vec::from_iter(with_content.iter().map(table_key)))
+                    .await
+            }
+            None => {
+                configurations
+                    .listeners_for_rules(&with_content, &exemption)
+                    .await
+            }
         };
-        let mut in_steps = details.plan.is_some()
+        let mut in_steps = plan.is_some()
             && match listeners {
                 Listeners::Present => true,
                 Listeners::Absent => false,
                 Listeners::Unknown(_) => exemption.override_reason.is_none(),
             };
+        let plan = plan.unwrap_or_default();
         loop {
-            let mut edit = self.approved_edit(query, open, &details, &closing).await?;
+            let mut edits = self.approved_edits(query, open, &details, &closing).await?;
             let effect = match (in_steps, &listeners) {
-                (false, _) => Effect::Edit(Box::new(edit)),
+                (false, _) => Effect::Edits(edits),
                 (true, Listeners::Unknown(doubt)) => {
                     return Err(ApiError::conflict(format_args!(
                         "{} needs a rollout unless nobody listens. No listener is known, but there may be some: {doubt}. Try again \
@@ -89,10 +110,9 @@ impl Proposals<'_> {
                     .into());
                 }
                 (true, _) => {
-                    let plan = details.plan.clone().unwrap_or_default();
-                    rollout_rules::check_plan(self.app, &key, &plan, &exemption, &mut edit.note)?;
-                    start::check_not_withdrawn(self.app, self.sender, &edit).await?;
-                    Effect::Rollout(Box::new(start::prepare(self.app, edit, &plan).await?))
+                    start::check_plan(self.app, &mut edits, &plan, &exemption)?;
+                    start::check_not_withdrawn(self.app, self.sender, &edits).await?;
+                    Effect::Rollout(Box::new(start::prepare(self.app, edits, &plan).await?))
                 }
             };
             let command = Command::Approve(closing.clone(), effect, exemption.clone());
@@ -103,10 +123,12 @@ impl Proposals<'_> {
                 .await?
             {
                 Outcome::Closed(number) => {
-                    return Ok(Approved {
-                        version: (!in_steps && !open.removes).then_some(U64(number)),
-                        rollout: in_steps.then_some(U64(number)),
-                    });
+                    let ending = if in_steps {
+                        Ending::RolledOut(number)
+                    } else {
+                        Ending::Applied(number)
+                    };
+                    return Ok(approved(open, &store_key(&key_of(&query.name)?), ending));
                 }
                 Outcome::Forbidden(rule) if rule.requirement == Requirement::Rollout && !in_steps => {
                     in_steps = true
@@ -114,9 +136,9 @@ impl Proposals<'_> {
                 Outcome::Forbidden(violation) => return Err(configurations.forbidden(violation).into()),
                 Outcome::Conflict => {
                     // This member has the other change now, so the checks can name it.
-                    let edit = self.approved_edit(query, open, &details, &closing).await?;
+                    let edits = self.approved_edits(query, open, &details, &closing).await?;
                     if in_steps {
-                        start::prepare(self.app, edit, &details.plan.clone().unwrap_or_default()).await?;
+                        start::prepare(self.app, edits, &plan).await?;
                     }
                     return Err(ApiError::conflict("the configuration has just changed; try again").into());
                 }
@@ -127,40 +149,60 @@ impl Proposals<'_> {
         }
     }
 
-    /// The change of the formal release that a proposal stands for, by its author and its approver.
-    async fn approved_edit(
+    /// The changes of the formal releases that a proposal stands for, by its author and its approver.
+    async fn approved_edits(
         self,
-        query: &ProposalQuery,
+        ProposalQuery { name, id }: &ProposalQuery,
         open: &Proposal,
-        details: &ProposalDetails,
+        details: &[ProposalDetails],
         closing: &Closing,
-    ) -> Result<Edit, RequestError> {
-        let ProposalQuery { name, id } = query;
-        let content = self.content(*id, open).await?;
-        // The content was checked when it was proposed. Only the listeners may have changed since.
+    ) -> Result<Vec1<Edit>, RequestError> {
+        let contents = self.contents(*id, open).await?;
+        let items = open.files.iter().zip(contents).zip(details.iter().cloned());
+        let items = items.map(|((file, content), details)| ChangeItem {
+            kind: details.kind,
+            description: details.description,
+            application: details.application,
+            tags: details.tags,
+            ..ChangeItem::new(&name_of(&table_key(&file.key)), U64(file.base), content)
+        });
+        // The contents were checked when they were proposed. Only the listeners may have changed since.
         let allowed = self.sender.allowed.and(Risk::InvalidContent);
         let sender = &Sender {
             allowed: allowed.and(Risk::MisspeltReference),
             ..self.sender.clone()
         };
-        let reviewer = Proposals { sender, ..self };
-        let prepared = reviewer
-            .edit(name, U64(open.base), content, details.clone())
-            .await;
-        let mut edit = prepared.map_err(|error| match error {
+        let note = details.first().and_then(|first| first.note.clone());
+        let prepared = Editor {
+            sender,
+            ..self.editor()
+        }
+        .prepare_set(&name.namespace, items.collect(), note)
+        .await;
+        let mut edits = prepared.map_err(|error| match error {
             RequestError::Api(error) if error.current_version.is_some() => {
-                let message = format!(
-                    "{name} has changed since proposal {id} was made. Merge both into a new proposal"
-                );
+                let message = format!("{name} has changed since proposal {id} was made. Merge both into a new proposal");
                 ApiError { message, ..error }.because(None).into()
             }
+            RequestError::Api(error) => match error.detail.as_deref() {
+                Some(ErrorDetail::FilesChanged { names }) => {
+                    let message = format!(
+                        "nothing is published: {} changed after proposal {id} was made. Its author must propose the set anew",
+                        names.join(", ")
+                    );
+                    ApiError { message, ..error }.into()
+                }
+                _ => error.into(),
+            },
             other => other,
         })?;
         let [author, approver] = [&open.author, &closing.by].map(|by| by.user.as_deref().unwrap_or_default());
-        edit.origin.author = Author {
-            user: Some(AuthorName::approved(author, approver)),
-            ip: open.author.ip.clone(),
-        };
-        Ok(edit)
+        for edit in &mut edits {
+            edit.origin.author = Author {
+                user: Some(AuthorName::approved(author, approver)),
+                ip: open.author.ip.clone(),
+            };
+        }
+        Ok(edits)
     }
 }

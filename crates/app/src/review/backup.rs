@@ -6,15 +6,17 @@ use rollcall_configs::draft::{self, store_key};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::Author;
 use rollcall_consensus::parts::configurations::rules::Rule;
-use rollcall_consensus::parts::proposals::Proposal;
+use rollcall_consensus::parts::proposals::{Proposal, ProposedFile};
 use rollcall_transfer::backup::item::Item;
-use rollcall_transfer::backup::review_items::{ProposalItem, RuleItem};
+use rollcall_transfer::backup::review_items::{ProposalItem, ProposedFileItem, RuleItem};
 use serde::Deserialize;
 use serde_json::json;
 use smol_str::SmolStr;
+use vec1::Vec1;
 
 use super::proposals;
 use crate::application::Application;
+use crate::configs::changes::checks::check_distinct;
 use crate::configs::request_error::RequestError;
 use crate::rules::administration as rules;
 use crate::store::documents::Document;
@@ -44,41 +46,66 @@ pub(crate) fn restorable_rule(app: &Application, item: &RuleItem) -> Result<Rule
     rules::checked(app, rules::literal_pattern(&item.pattern)?, body)
 }
 
-pub(crate) fn saved_proposal(id: u64, proposal: Proposal, content: String) -> Result<Item, StoreError> {
-    let details = json!(StoredDetails::of(id, &proposal)?);
+pub(crate) fn saved_proposal(id: u64, proposal: Proposal, contents: Vec<String>) -> Result<Item, StoreError> {
+    let mut contents = contents.into_iter();
+    let files = proposal.files.try_mapped_ref(|file| {
+        Ok::<_, StoreError>(ProposedFileItem {
+            group: file.key.group.clone(),
+            data_id: file.key.data_id.clone(),
+            base_md5: file.base_md5.clone(),
+            details: json!(StoredDetails::of(id, file)?),
+            content: contents.next().unwrap_or_default(),
+        })
+    });
+    let (first, further) = files?.split_off_first();
     Ok(Item::Proposal(Box::new(ProposalItem {
-        namespace: proposal.key.namespace,
-        group: proposal.key.group,
-        data_id: proposal.key.data_id,
+        namespace: proposal.files.first().key.namespace.clone(),
+        group: first.group,
+        data_id: first.data_id,
         author: proposal.author.user.unwrap_or_default(),
         maker: proposal.maker,
         created: proposal.created,
-        base_md5: proposal.base_md5,
-        details,
-        content,
+        base_md5: first.base_md5,
+        details: first.details,
+        content: first.content,
+        further,
     })))
 }
 
-/// The proposal of a line. Its base is the present version, if that has the content that the author has seen.
-pub(crate) fn restorable_proposal(app: &Application, item: &ProposalItem) -> Result<Proposal, RequestError> {
-    let key = draft::key(&item.namespace, &item.group, &item.data_id)?;
-    let details = StoredDetails::deserialize(&item.details)
-        .map(ProposalDetails::from)
-        .map_err(|error| ApiError::invalid("details", error))?;
-    let content = Some(item.content.as_str()).filter(|content| !content.is_empty());
-    proposals::check(content, &details)?;
-    let base = match (
-        &item.base_md5,
-        app.configurations().table().releases(&key).formal(),
-    ) {
-        (None, _) => 0,
-        (Some(md5), Some(present)) if *md5 == present.md5_text() => present.version,
-        (Some(_), _) => UNKNOWN_BASE,
-    };
-    Ok(Proposal {
-        key: store_key(&key),
-        base,
-        base_md5: item.base_md5.clone(),
+/// The proposal of a line, and its text. Each base is the present version, if that has the content that the author has seen.
+pub(crate) fn restorable_proposal(
+    app: &Application,
+    item: &ProposalItem,
+) -> Result<(Proposal, String), RequestError> {
+    let (mut files, mut text) = (Vec::new(), String::new());
+    for file in item.files() {
+        let key = draft::key(&item.namespace, &file.group, &file.data_id)?;
+        let details = StoredDetails::deserialize(&file.details)
+            .map(ProposalDetails::from)
+            .map_err(|error| ApiError::invalid("details", error))?;
+        let content = Some(file.content.as_str()).filter(|content| !content.is_empty());
+        proposals::check(content, &details)?;
+        let base = match (
+            &file.base_md5,
+            app.configurations().table().releases(&key).formal(),
+        ) {
+            (None, _) => 0,
+            (Some(md5), Some(present)) if *md5 == present.md5_text() => present.version,
+            (Some(_), _) => UNKNOWN_BASE,
+        };
+        files.push(ProposedFile {
+            key: store_key(&key),
+            base,
+            removes: content.is_none(),
+            base_md5: file.base_md5,
+            details: StoredDetails::from(details).encode(app.store())?,
+            start: text.len(),
+        });
+        text.push_str(&file.content);
+    }
+    check_distinct(files.iter().map(|file| &file.key))?;
+    let proposal = Proposal {
+        files: Vec1::try_from_vec(files).map_err(|error| ApiError::invalid("further", error))?,
         author: Author {
             user: Some(item.author.clone()),
             ip: SmolStr::default(),
@@ -86,15 +113,13 @@ pub(crate) fn restorable_proposal(app: &Application, item: &ProposalItem) -> Res
         maker: item.maker.clone(),
         created: item.created.min(app.executor().now().wall.0),
         digest: SmolStr::default(),
-        removes: content.is_none(),
-        details: StoredDetails::from(details).encode(app.store())?,
-    })
+    };
+    Ok((proposal, text))
 }
 
-/// Opens the proposal of a line. Restore its configuration first.
-pub(crate) async fn restore_proposal(app: &Application, item: ProposalItem) -> Result<(), RequestError> {
+/// Opens the proposal of a line. Restore its configurations first.
+pub(crate) async fn restore_proposal(app: &Application, item: &ProposalItem) -> Result<(), RequestError> {
     app.store().catch_up().await?;
-    proposals::store(app, restorable_proposal(app, &item)?, item.content, None)
-        .await
-        .map(drop)
+    let (proposal, text) = restorable_proposal(app, item)?;
+    proposals::store(app, proposal, text, None).await.map(drop)
 }

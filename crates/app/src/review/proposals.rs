@@ -1,26 +1,32 @@
 //! Opens, rejects and withdraws proposals.
 
+use rollcall_api_types::changes::ChangeItem;
 use rollcall_api_types::review::{ProposalBody, ProposalDetails, ProposalQuery};
+use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name, U64};
-use rollcall_configs::draft::store_key;
+use rollcall_configs::draft::{store_key, table_key};
 use rollcall_consensus::parts::configurations::rules::Exemption;
-use rollcall_consensus::parts::configurations::{Author, Edit, hex};
+use rollcall_consensus::parts::configurations::{Author, hex};
 use rollcall_consensus::parts::proposals::closed::{ClosedProposal, Ending};
 use rollcall_consensus::parts::proposals::{
     self as part, Closing, Command, Dismissal, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome,
 };
+use rollcall_core::ConfigurationKey;
 use rollcall_rollout::Plan;
 use rollcall_users::validation::UserError;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use smol_str::{SmolStr, ToSmolStr};
+use vec1::Vec1;
 
 use super::stored_proposals::StoredProposal;
 use crate::application::Application;
-use crate::configs::api_values::key_of;
+use crate::configs::api_values::{key_of, name_of};
+use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::request::sender::Sender;
+use crate::request::value_errors;
 use crate::rollouts::start::check_services;
 use crate::rules::rollout_rules;
 use crate::store::documents::Document;
@@ -46,78 +52,94 @@ impl Proposals<'_> {
     /// # Errors
     /// Also those of a publication, a caller without a login, and too many proposals.
     pub async fn open(self, name: &Name, body: ProposalBody) -> Result<U64, RequestError> {
-        let (key, author) = (key_of(name)?, self.author()?);
-        let ProposalBody {
-            content,
-            remove,
-            base_version,
-            note,
-            kind,
-            description,
-            application,
-            tags,
-            plan,
-            replaces,
-        } = body;
-        let note = remark("note", note)?.map(String::from);
-        let details = ProposalDetails {
-            note,
-            kind,
-            description,
-            application,
-            tags,
-            plan,
-        };
-        if remove == content.is_some() {
-            return Err(ApiError::invalid("content", "a proposal has either a content, or `remove`").into());
+        let (author, namespace) = (self.author()?, name.namespace.as_str());
+        let (plan, replaces) = (body.plan.clone(), body.replaces);
+        let note = remark("note", body.note.clone())?.map(String::from);
+        let items = body.into_items(name)?;
+        let keys = readable_keys(self.sender, namespace, &items)?;
+        let has_steps = items.iter().any(|item| item.content.is_some());
+        let (mut files, mut text) = (Vec::new(), String::new());
+        for (key, item) in keys.iter().zip(&items) {
+            // A removal waits for the steps of the other files.
+            let plan = plan.clone().filter(|_| item.content.is_some() || !has_steps);
+            let file = self.proposed_file(key, item, note.clone(), plan, text.len());
+            files.push(file.map_err(|error| error.in_file(&name_of(key), keys.len()))?);
+            text.push_str(item.content.as_deref().unwrap_or_default());
         }
-        check(content.as_deref(), &details)?;
-        if let Some(plan) = &details.plan {
-            check_services(self.sender, &key, plan)?;
+        if let Some(plan) = &plan {
+            check_services(self.sender, namespace, plan)?;
             // Its approval uses no exempt role.
-            rollout_rules::check_plan(self.app, &key, plan, &Exemption::default(), &mut None)?;
+            rollout_rules::check_plan(self.app, &keys, plan, &Exemption::default(), &mut None)?;
         }
         let replaces = match replaces {
-            Some(id) => self.replaceable(name, id).await?,
+            Some(id) => self.replaceable(&keys, id).await?,
             None => None,
         };
-        self.edit(name, base_version, content.clone(), details.clone())
-            .await?;
+        self.editor().prepare_set(namespace, items, note).await?;
         let maker = match self.app.users().maker_of(&self.sender.identity).await {
             Err(UserError::Store(error)) => return Err(error.into()),
             found => found.map_err(|revoked| ApiError::new(ErrorCode::Forbidden, revoked))?,
         };
-        let releases = self.app.configurations().table().releases(&key);
-        let base = releases
-            .formal()
-            .filter(|formal| formal.version == base_version.0);
+        for (key, file) in keys.iter().zip(&mut files) {
+            let releases = self.app.configurations().table().releases(key);
+            let base = releases.formal().filter(|formal| formal.version == file.base);
+            file.base_md5 = base.map(|base| base.md5_text().into());
+        }
         let proposal = part::Proposal {
-            key: store_key(&key),
-            base: base_version.0,
-            base_md5: base.map(|base| base.md5_text().into()),
+            files: Vec1::try_from_vec(files).map_err(|_| value_errors::blank("items"))?,
             author,
             maker,
             created: self.app.executor().now().wall.0,
             digest: SmolStr::default(),
-            removes: remove,
-            details: StoredDetails::from(details).encode(self.app.store())?,
         };
-        store(self.app, proposal, content.unwrap_or_default(), replaces).await
+        store(self.app, proposal, text, replaces).await
+    }
+
+    /// One file, still without the MD5 of its base. Its content begins at `start` in the text of the proposal.
+    fn proposed_file(
+        self,
+        key: &ConfigurationKey,
+        item: &ChangeItem,
+        note: Option<String>,
+        plan: Option<RolloutPlan>,
+        start: usize,
+    ) -> Result<part::ProposedFile, RequestError> {
+        let details = ProposalDetails {
+            note,
+            kind: item.kind,
+            description: item.description.clone(),
+            application: item.application.clone(),
+            tags: item.tags.clone(),
+            plan,
+        };
+        if item.remove == item.content.is_some() {
+            return Err(ApiError::invalid("content", "a proposal has either a content, or `remove`").into());
+        }
+        check(item.content.as_deref(), &details)?;
+        Ok(part::ProposedFile {
+            key: store_key(key),
+            base: item.base_version.0,
+            base_md5: None,
+            removes: item.remove,
+            details: StoredDetails::from(details).encode(self.app.store())?,
+            start,
+        })
     }
 
     /// The id, unless its proposal is closed already: then the new one is a revision, or a repeated request.
-    async fn replaceable(self, name: &Name, id: U64) -> Result<Option<U64>, RequestError> {
-        let query = ProposalQuery {
-            name: name.clone(),
-            id,
-        };
-        match self.find(&query).await? {
+    async fn replaceable(self, keys: &[ConfigurationKey], id: U64) -> Result<Option<U64>, RequestError> {
+        let shares_file =
+            |stored: &StoredProposal| keys_in(stored.proposal()).iter().any(|key| keys.contains(key));
+        let found = self.app.proposals().find(id.0).await?.filter(shares_file);
+        match found.ok_or_else(|| not_open(id, None))? {
             StoredProposal::Closed(closed) => match closed.ending {
                 Ending::Applied(_) | Ending::RolledOut(_) => Err(not_open(id, Some(&closed)).into()),
                 Ending::Replaced(_) | Ending::Dismissed(_) => Ok(None),
             },
             StoredProposal::Open(open) if open.author.user == self.author()?.user => Ok(Some(id)),
-            StoredProposal::Open(_) if self.sender.may(&key_of(name)?).write => Ok(Some(id)),
+            StoredProposal::Open(open) if check_writable(self.sender, &keys_in(&open)).is_ok() => {
+                Ok(Some(id))
+            }
             StoredProposal::Open(_) => {
                 Err(forbidden("replacing the proposal of another author needs the permission w").into())
             }
@@ -127,10 +149,10 @@ impl Proposals<'_> {
     /// Rejects a proposal. Admission control has checked the right to write.
     ///
     /// # Errors
-    /// Also when the caller may not read it.
+    /// Also when the caller may not read and write all its files.
     pub async fn reject(self, query: &ProposalQuery, said: Option<String>) -> Result<(), RequestError> {
         let closing = self.closing(query.id, said)?;
-        self.find(query).await?;
+        check_writable(self.sender, &keys_in(self.find(query).await?.proposal()))?;
         self.dismiss(query, closing, Dismissal::Rejected).await
     }
 
@@ -168,19 +190,24 @@ impl Proposals<'_> {
         }
     }
 
-    /// The content of a proposal; `None` for a removal.
-    pub(super) async fn content(
+    /// The content of each file of a proposal; `None` for a removal.
+    pub(super) async fn contents(
         self,
         id: U64,
         proposal: &part::Proposal,
-    ) -> Result<Option<String>, RequestError> {
-        let text = self
+    ) -> Result<Vec<Option<String>>, RequestError> {
+        let own = proposal.clone();
+        let texts = self
             .app
             .configurations()
-            .read_rows(move |rows| part::text(rows, id.0))
-            .await?;
-        let text = text.ok_or_else(|| not_open(id, None))?;
-        Ok((!proposal.removes).then_some(text))
+            .read_rows(move |rows| part::contents(rows, id.0, &own));
+        let texts = texts.await?.ok_or_else(|| not_open(id, None))?;
+        Ok(proposal
+            .files
+            .iter()
+            .zip(texts)
+            .map(|(file, text)| (!file.removes).then_some(text))
+            .collect())
     }
 
     pub(super) fn closing(self, id: U64, said: Option<String>) -> Result<Closing, ApiError> {
@@ -192,26 +219,11 @@ impl Proposals<'_> {
         })
     }
 
-    /// The checked change that a proposal stands for.
-    pub(super) async fn edit(
-        self,
-        name: &Name,
-        base_version: U64,
-        content: Option<String>,
-        details: ProposalDetails,
-    ) -> Result<Edit, RequestError> {
-        let editor = Editor {
+    pub(super) fn editor(&self) -> Editor<'_> {
+        Editor {
             exec: self.app.executor(),
             configurations: self.app.configurations(),
             sender: self.sender,
-        };
-        match content {
-            Some(content) => {
-                editor
-                    .prepare(name, details.into_publication(content, base_version))
-                    .await
-            }
-            None => editor.prepare_removal(name, base_version, details.note).await,
         }
     }
 
@@ -220,7 +232,7 @@ impl Proposals<'_> {
         check_readable(self.sender, &key)?;
         let found = self.app.proposals().find(query.id.0).await?;
         Ok(found
-            .filter(|stored| stored.proposal().key == store_key(&key))
+            .filter(|stored| stored.proposal().file(&store_key(&key)).is_some())
             .ok_or_else(|| not_open(query.id, None))?)
     }
 
@@ -242,6 +254,11 @@ impl Proposals<'_> {
             .because(ErrorDetail::ReviewNeedsLogins)),
         }
     }
+}
+
+/// The configurations of a proposal.
+pub(super) fn keys_in(proposal: &part::Proposal) -> Vec1<ConfigurationKey> {
+    proposal.files.mapped_ref(|file| table_key(&file.key))
 }
 
 /// Checks what only proposals have.
@@ -272,18 +289,24 @@ pub(super) async fn store(
     text: String,
     replaces: Option<U64>,
 ) -> Result<U64, RequestError> {
-    let head = json!([
-        proposal.key,
-        proposal.base_md5,
-        proposal.author.user,
-        proposal.maker,
-        proposal.removes,
-        proposal.details
-    ]);
-    let hash = Sha256::new()
-        .chain_update(head.to_string())
-        .chain_update(&text)
-        .finalize();
+    let mut hash = Sha256::new();
+    for (file, content) in proposal.contents(text.as_bytes()) {
+        let mut head = json!([
+            file.key,
+            file.base_md5,
+            proposal.author.user,
+            proposal.maker,
+            file.removes,
+            file.details
+        ]);
+        // Otherwise one content could stand for the following files. A single file has the digest of 0.8.0.
+        if proposal.files.len() > 1 {
+            head = json!([head, content.len()]);
+        }
+        hash.update(head.to_string());
+        hash.update(content);
+    }
+    let hash = hash.finalize();
     proposal.digest = hex(&hash[..DIGEST]).into();
     let command = Command::Open {
         proposal: Box::new(proposal),
@@ -294,7 +317,7 @@ pub(super) async fn store(
         Outcome::Opened(id) => Ok(U64(id)),
         Outcome::TooMany => {
             let limits = format!(
-                "an author has at most {MAX_PER_AUTHOR} open proposals, and a cluster {MAX_PROPOSALS}"
+                "an author has at most {MAX_PER_AUTHOR} open proposals, and a cluster {MAX_PROPOSALS} files in them"
             );
             Err(ApiError::new(ErrorCode::TooLarge, limits)
                 .because(ErrorDetail::TooManyProposals {

@@ -10,7 +10,7 @@ use rollcall_api_types::{Name, U64};
 use rollcall_configs::draft::store_key;
 use rollcall_consensus::parts::configurations::rules::Rule;
 use rollcall_consensus::parts::configurations::{Author, Command};
-use rollcall_consensus::parts::proposals::Proposal;
+use rollcall_consensus::parts::proposals::{Proposal, ProposedFile};
 use rollcall_consensus::{ConfiguredMembers, LOG_GROWTH, Sending, Settings, Store, Transport};
 use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{Node, NodeConfig};
@@ -83,16 +83,20 @@ fn name() -> Name {
 }
 
 async fn propose_and_approve(app: &Application, details: String) -> (U64, Result<Approved, RequestError>) {
-    let proposal = Proposal {
+    let file = ProposedFile {
         key: store_key(&key_of(&name()).unwrap()),
         base: 0,
         base_md5: None,
+        removes: false,
+        details,
+        start: 0,
+    };
+    let proposal = Proposal {
+        files: vec1::Vec1::new(file),
         author: Author::default(),
         maker: None,
         created: app.executor().now().wall.0,
         digest: "".into(),
-        removes: false,
-        details,
     };
     let id = proposals::store(app, proposal.clone(), "a: 1".into(), None)
         .await
@@ -136,7 +140,8 @@ async fn a_rule_with_an_unreadable_plan_starts_no_rollout_and_can_be_removed() {
         .await
         .unwrap();
     let body = RolloutBody {
-        content: "a: 1".into(),
+        content: Some("a: 1".into()),
+        base_version: Some(U64(0)),
         ..RolloutBody::default()
     };
     let error = start(&app, &operator(), &name(), body)

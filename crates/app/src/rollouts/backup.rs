@@ -3,43 +3,46 @@
 
 use rollcall_api_types::ApiError;
 use rollcall_api_types::rollouts::RolloutCause;
-use rollcall_configs::draft::{Draft, table_key};
+use rollcall_configs::draft::{self, Draft, store_key, table_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release, ReleaseKey};
+use rollcall_consensus::parts::configurations::{Action, Edit, ReleaseKey};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_rollout::{Plan, Rollout, finding};
 use rollcall_transfer::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use rollcall_transfer::backup::item::Item;
 use serde::Deserialize;
+use vec1::Vec1;
 
 use crate::application::Application;
+use crate::configs::changes::checks::check_distinct;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
 use crate::store::documents::decode;
 
-/// The line for the gray release of a rollout.
+/// The line for an open rollout with these contents; `None` without any.
 pub(crate) fn saved_rollout(
-    key: Key,
-    gray: Release,
-    text: String,
     row: part::Rollout,
-) -> Result<Item, StoreError> {
-    let state = decode(&row.state, format_args!("the rollout of {}", table_key(&key)))?;
-    Ok(Item::Rollout(Box::new(RolloutItem {
-        configuration: ConfigurationItem::new(
-            key,
-            Release {
-                audience: None,
-                ..gray
-            },
-            text,
-        ),
-        note: row.note,
-        state,
-    })))
+    contents: Vec<ConfigurationItem>,
+) -> Result<Option<Item>, StoreError> {
+    let state = decode(
+        &row.state,
+        format_args!("the rollout of {}", table_key(&row.files.first().key)),
+    )?;
+    let removals = row.files.into_iter().filter(|file| file.md5.is_none());
+    let mut contents = contents.into_iter();
+    Ok(contents.next().map(|configuration| {
+        Item::Rollout(Box::new(RolloutItem {
+            configuration,
+            note: row.note,
+            state,
+            further: contents.collect(),
+            removals: removals.map(|file| (file.key.group, file.key.data_id)).collect(),
+        }))
+    }))
 }
 
 /// Checks a line.
@@ -53,28 +56,49 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
     if !saved.is_within_steps() {
         return Err(ApiError::invalid("state", "want a step of the plan, with its addresses").into());
     }
-    let (draft, now) = (Draft::from(item.configuration.clone()), clocks(exec.now()).wall);
-    let origin = configurations.origin(&draft.author, exec);
-    let action = Action::Publish(Box::new(
-        draft.check(configurations.table(), exec.node().limits())?,
-    ));
+    let (first, now) = (Draft::from(item.configuration.clone()), clocks(exec.now()).wall);
+    let (origin, namespace) = (
+        configurations.origin(&first.author, exec),
+        first.namespace.clone(),
+    );
+    let publication = |draft: Draft| {
+        Ok::<_, Refusal>(Action::Publish(Box::new(
+            draft.check(configurations.table(), exec.node().limits())?,
+        )))
+    };
+    let mut actions = Vec1::new(publication(first)?);
+    for further in &item.further {
+        actions.push(publication(further.clone().into())?);
+    }
+    for (group, data_id) in &item.removals {
+        actions.push(Action::Remove(
+            store_key(&draft::key(&namespace, group, data_id)?),
+            ReleaseKey::Formal,
+        ));
+    }
+    check_distinct(actions.iter().map(Action::key))?;
+    let edits = actions.mapped(|action| Edit {
+        note: item.note.clone(),
+        ..Edit::plain(action, origin.clone())
+    });
     let paused = saved.held_back(finding(RolloutCause::Restored, None, now), now);
-    Ok(start::command(
-        app,
-        Edit {
-            note: item.note.clone(),
-            ..Edit::plain(action, origin)
-        },
-        &paused,
-    )?)
+    Ok(start::command(app, edits, &paused)?)
 }
 
 /// Starts the rollout of a line. The restore of its configuration has ended any other one.
 pub(crate) async fn restore_rollout(app: &Application, item: &RolloutItem) -> Result<(), RequestError> {
     let mut start = restorable_rollout(app, item)?;
-    let key = table_key(start.edit.action.key());
-    if app.configurations().table().releases(&key).formal().is_none() {
-        start.edit.base.push((ReleaseKey::Formal, 0));
+    let key = table_key(start.edits.first().action.key());
+    for edit in &mut start.edits {
+        if app
+            .configurations()
+            .table()
+            .releases(&table_key(edit.action.key()))
+            .formal()
+            .is_none()
+        {
+            edit.base.push((ReleaseKey::Formal, 0));
+        }
     }
     let is_done = transition::write(
         app,

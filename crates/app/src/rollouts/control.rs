@@ -6,6 +6,7 @@ use rollcall_rollout::Survey;
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of};
+use crate::configs::changes::checks::check_writable;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::request::sender::Sender;
 use crate::rollouts::state::clocks;
@@ -37,13 +38,17 @@ pub async fn act(
                 .at("id")
                 .into());
         }
+        // Each writer of a file could stop it by a publication.
+        if widens {
+            check_writable(sender, &stored.keys)?;
+        }
         let skips_steps = stored.row.is_gray && !stored.rollout.is_at_last_step();
         let by = match wanted.action == RolloutAction::Promote && skips_steps {
-            true => rollout_rules::check_promotion(app, sender, &key, &stored.row)?,
+            true => rollout_rules::check_promotion(app, sender, &stored.keys, &stored.row)?,
             false => author_of(sender),
         };
         let survey = match wanted.action == RolloutAction::Resume && stored.row.is_gray {
-            true => survey::take(app, &key, &stored.rollout, stored.row.md5, Probing::Ahead).await,
+            true => survey::take(app, &stored.contents(), &stored.rollout, Probing::Ahead).await,
             false => Survey::default(),
         };
         // Its listeners would count as gone, and others would take their place.
@@ -65,7 +70,7 @@ pub async fn act(
         let next =
             next.map_err(|obstacle| ApiError::conflict(format!("{name} stays as it is: {obstacle}")))?;
         if transition::commit(app, &stored, &next, &by).await? {
-            return Ok(status::shown(&*status::find(app, &key)?, sender));
+            return Ok(status::shown(&*status::find(app, &key)?, &key, sender));
         }
     }
     Err(ApiError::conflict(format!(

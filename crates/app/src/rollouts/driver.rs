@@ -62,9 +62,9 @@ async fn drive_all(app: &Application) -> ! {
             rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
                 let driver = Driver {
                     app: app.clone(),
-                    key: stored.key.clone(),
+                    key: stored.key().clone(),
                     id: stored.row.id,
-                    services: survey::services(&stored.key, &stored.rollout),
+                    services: survey::services(stored.key().namespace(), &stored.rollout),
                     watch: Arc::default(),
                 };
                 let watch = driver.watch.clone();
@@ -121,7 +121,7 @@ impl Driver {
                     true => Probing::Ahead,
                     false => Probing::Chosen,
                 };
-                let survey = survey::take(app, &self.key, rollout, stored.row.md5, probing).await;
+                let survey = survey::take(app, &stored.contents(), rollout, probing).await;
                 // Many listeners take long to list.
                 pause += survey.n_listeners() as u64 / 10;
                 if let Some(current) = self.current() {

@@ -19,7 +19,7 @@ impl OpenRollouts {
         let mut counts: BTreeMap<SmolStr, usize> = BTreeMap::new();
         for stored in rollouts.all() {
             if !stored.rollout.state.has_ended() {
-                *counts.entry(stored.key.namespace().into()).or_default() += 1;
+                *counts.entry(stored.key().namespace().into()).or_default() += 1;
             }
         }
         OpenRollouts(counts)

@@ -1,6 +1,6 @@
 //! Rollouts. `rollcall-rollout` decides, the store has the state, and its leader is the one driver.
 //!
-//! A rollout is one row in the store, together with a gray release by address, which can also name single connections. One
+//! A rollout is one row in the store, together with a gray release by address for each file, which can also name single connections. One
 //! command changes both if the row's revision is unchanged, and adds a notice from which events and webhooks are made.
 //!
 //! The driver surveys the listeners of all members, reads the events of instances, and collects traces: each member notes who has

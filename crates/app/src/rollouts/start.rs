@@ -1,23 +1,27 @@
 //! Starts a rollout.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
 use rollcall_api_types::rollouts::{self as api, RolloutBody, RolloutPlan, RolloutState};
 use rollcall_api_types::{ApiError, ErrorDetail, Name};
-use rollcall_configs::draft::table_key;
+use rollcall_configs::draft::{store_key, table_key};
 use rollcall_configs::harm::Harm;
 use rollcall_configs::refusal::Refusal;
 use rollcall_configs::risk::Risk;
 use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::rules::Exemption;
 use rollcall_consensus::parts::configurations::{Action, Audience, Edit, Release, ReleaseKey};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_core::ConfigurationKey;
 use rollcall_formats::differences::{Differences, Typed};
 use rollcall_rollout::{Plan, Rollout, WatchedServices};
+use vec1::Vec1;
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of, name_of};
+use crate::configs::changes::checks::{check_writable, keys_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
@@ -36,8 +40,8 @@ const MAX_ADDED_KEYS: usize = 10;
 
 /// What makes a start needless, as when a job runs again.
 pub(super) enum Repetition {
-    /// The formal release has this content and these attributes.
-    Published(Arc<Release>),
+    /// These formal releases have the contents and the attributes.
+    Published(Vec<Arc<Release>>),
     /// This rollout has them, and the same plan.
     Open(Arc<StoredRollout>),
 }
@@ -45,44 +49,45 @@ pub(super) enum Repetition {
 /// A rollout before its first step.
 pub(super) fn planned(
     app: &Application,
-    key: &ConfigurationKey,
+    keys: &[ConfigurationKey],
     wanted: &RolloutPlan,
 ) -> Result<Rollout, RequestError> {
-    let plan = Plan::with_defaults(wanted, &default_plan(app, key)?)?;
+    let plan = Plan::with_defaults(wanted, &default_plan(app, keys)?)?;
     Ok(Rollout::new(plan, clocks(app.executor().now()).wall))
 }
 
 /// Checks that the author of a plan may read the services that it names.
 pub(crate) fn check_services(
     sender: &Sender,
-    key: &ConfigurationKey,
+    namespace: &str,
     plan: &RolloutPlan,
 ) -> Result<(), RequestError> {
-    let services = WatchedServices::new(key.namespace(), &plan.services);
+    let services = WatchedServices::new(namespace, &plan.services);
     services
         .named()
         .iter()
         .try_for_each(|service| check_readable(sender, service))
 }
 
-/// The publication with which a rollout would end, and its plan.
+/// The changes with which a rollout would end, and its plan. Its author must be able to read them: a rollout tells who listens,
+/// and whether a content is the present one.
 pub(super) async fn checked(
     app: &Application,
     sender: &Sender,
     name: &Name,
     body: RolloutBody,
-) -> Result<(Edit, RolloutPlan), RequestError> {
+) -> Result<(Vec1<Edit>, RolloutPlan), RequestError> {
     let key = key_of(name)?;
-    // Its author learns who listens, and whether the content is the present one.
     check_readable(sender, &key)?;
-    let (publication, plan) = body.into_parts();
-    check_services(sender, &key, &plan)?;
+    let (plan, note) = (body.plan.clone(), body.note.clone());
+    let items = body.into_items(name)?;
+    check_services(sender, key.namespace(), &plan)?;
     let editor = Editor {
         exec: app.executor(),
         configurations: app.configurations(),
         sender,
     };
-    Ok((editor.prepare(name, publication).await?, plan))
+    Ok((editor.prepare_set(key.namespace(), items, note).await?, plan))
 }
 
 /// Starts a rollout.
@@ -96,23 +101,29 @@ pub async fn start(
     body: RolloutBody,
 ) -> Result<api::Rollout, RequestError> {
     let key = key_of(name)?;
-    let (edit, plan) = checked(app, sender, name, body).await?;
-    let rollout = planned(app, &key, &plan)?;
-    match repetition(app, &edit, &rollout.plan).await? {
+    let (mut edits, plan) = checked(app, sender, name, body).await?;
+    let keys = keys_of(&edits);
+    check_writable(sender, &keys)?;
+    let rollout = planned(app, &keys, &plan)?;
+    match repetition(app, &edits, &rollout.plan).await? {
         Some(Repetition::Published(formal)) => {
-            return Ok(status::shown(&unchanged(key, &formal, &rollout), sender));
+            return Ok(status::shown(&unchanged(keys, &formal, &rollout), &key, sender));
         }
-        Some(Repetition::Open(stored)) => return Ok(status::shown(&stored, sender)),
+        Some(Repetition::Open(stored)) => return Ok(status::shown(&stored, &key, sender)),
         None => {}
     }
     let mut exemption = exemption(&author_of(sender), app.executor());
     exemption.is_rollout = true;
     // A rule must be named before all other obstacles. But the store decides, and adds an override to the note.
-    let mut note = edit.note.clone();
-    let edit = app.configurations().check_rules(edit, exemption.clone()).await?;
-    rollout_rules::check_plan(app, &key, &plan, &exemption, &mut note)?;
-    check_not_withdrawn(app, sender, &edit).await?;
-    let start = prepare(app, Edit { note, ..edit }, &plan).await?;
+    for edit in &edits {
+        app.configurations()
+            .check_rules(edit.clone(), exemption.clone())
+            .await?;
+    }
+    check_plan(app, &mut edits, &plan, &exemption)?;
+    check_not_withdrawn(app, sender, &edits).await?;
+    let start = prepare(app, edits, &plan).await?;
+
     let _starting = app.rollouts().starting.lock().await;
     if let Some(limit) = OpenRollouts::count(app.rollouts()).reached_limit(key.namespace()) {
         return Err(refusal(&key, limit).into());
@@ -120,105 +131,166 @@ pub async fn start(
     if !transition::write(app, Command::Start(Box::new(start), exemption)).await? {
         return Err(refusal(&key, "it has just been changed; try again").into());
     }
-    Ok(status::shown(&*status::find(app, &key)?, sender))
+    Ok(status::shown(&*status::find(app, &key)?, &key, sender))
 }
 
-/// Refuses the content that the last rollout has withdrawn. A job that retries would try it on one process after the other, until
-/// none is left to show the harm.
+/// Refuses a plan that is less careful than one that a rule enforces on any file. An override is added to the notes.
+pub(crate) fn check_plan(
+    app: &Application,
+    edits: &mut Vec1<Edit>,
+    plan: &RolloutPlan,
+    exemption: &Exemption,
+) -> Result<(), RequestError> {
+    let mut note = edits.first().note.clone();
+    rollout_rules::check_plan(app, &keys_of(edits), plan, exemption, &mut note)?;
+    edits.iter_mut().for_each(|edit| edit.note.clone_from(&note));
+    Ok(())
+}
+
+/// The files that get a content, each with the MD5 of that.
+pub(super) fn contents(edits: &[Edit]) -> Vec<(ConfigurationKey, [u8; 16])> {
+    let of_edit = |edit: &Edit| match &edit.action {
+        Action::Publish(publication) => Some((table_key(&publication.key), publication.md5)),
+        Action::Remove(..) | Action::Promote(..) => None,
+    };
+    edits.iter().filter_map(of_edit).collect()
+}
+
+/// True when a rollout has just these files, with these contents.
+fn has_same_files(stored: &StoredRollout, edits: &Vec1<Edit>) -> bool {
+    BTreeSet::from_iter(&stored.keys) == BTreeSet::from_iter(&keys_of(edits))
+        && BTreeSet::from_iter(stored.contents()) == BTreeSet::from_iter(contents(edits))
+}
+
+/// Refuses the contents that the last rollout has withdrawn. A job that retries would try them on one process after the other,
+/// until none is left to show the harm.
 pub(crate) async fn check_not_withdrawn(
     app: &Application,
     sender: &Sender,
-    edit: &Edit,
+    edits: &Vec1<Edit>,
 ) -> Result<(), Refusal> {
-    let Action::Publish(publication) = &edit.action else {
-        return Ok(());
-    };
     app.store().catch_up().await?;
-    match app.rollouts().get(&table_key(&publication.key)) {
+    let key = table_key(edits.first().action.key());
+    match app.rollouts().get(&key) {
         Some(last)
             if last.rollout.state == RolloutState::Withdrawn
-                && last.row.md5 == publication.md5
+                && has_same_files(&last, edits)
                 && !sender.allowed.has(Risk::WithdrawnContent) =>
         {
-            Err(Harm::WithdrawnContent(status::shown(&last, sender).summary).into())
+            Err(Harm::WithdrawnContent(status::shown(&last, &key, sender).summary).into())
         }
         _ => Ok(()),
     }
 }
 
-/// Whether an edit is published or rolled out already.
+/// Whether all edits are published or rolled out already.
 pub(super) async fn repetition(
     app: &Application,
-    edit: &Edit,
+    edits: &Vec1<Edit>,
     plan: &Plan,
 ) -> Result<Option<Repetition>, RequestError> {
     app.store().catch_up().await?;
-    let key = table_key(edit.action.key());
-    let releases = app.configurations().table().releases(&key);
-    let (release, repetition) = match app.rollouts().get(&key).filter(|stored| stored.row.is_gray) {
-        Some(stored) if stored.rollout.plan != *plan => return Ok(None),
-        Some(stored) => (releases.get(&ReleaseKey::Beta), Some(Repetition::Open(stored))),
-        None => (
-            releases.formal(),
-            releases.formal().cloned().map(Repetition::Published),
-        ),
+    let mut last = keys_of(edits)
+        .into_iter()
+        .filter_map(|key| app.rollouts().get(&key));
+    let open = last.find(|stored| stored.row.is_gray);
+    let which = match &open {
+        Some(stored) if stored.rollout.plan != *plan || !has_same_files(stored, edits) => return Ok(None),
+        Some(_) => ReleaseKey::Beta,
+        None => ReleaseKey::Formal,
     };
-    match release {
-        Some(release) if app.configurations().repeats(edit, release).await? => Ok(repetition),
-        _ => Ok(None),
+    let mut repeated = Vec::new();
+    for edit in edits {
+        let releases = app
+            .configurations()
+            .table()
+            .releases(&table_key(edit.action.key()));
+        match releases.get(&which) {
+            None if open.is_some() && matches!(edit.action, Action::Remove(..)) => {}
+            Some(release) if app.configurations().repeats(edit, release).await? => {
+                repeated.push(release.clone())
+            }
+            _ => return Ok(None),
+        }
     }
+    Ok(Some(
+        open.map_or(Repetition::Published(repeated), Repetition::Open),
+    ))
 }
 
-/// What stands for the rollout of a content that is published already. It is never stored.
-fn unchanged(key: ConfigurationKey, formal: &Release, rollout: &Rollout) -> StoredRollout {
+/// What stands for the rollout of contents that are published already. It is never stored.
+fn unchanged(keys: Vec1<ConfigurationKey>, formal: &[Arc<Release>], rollout: &Rollout) -> StoredRollout {
+    let mut releases = formal.iter();
+    let files = keys.mapped_ref(|key| {
+        let release = releases.next();
+        part::RolloutFile {
+            key: store_key(key),
+            base: release.map_or(0, |release| release.version),
+            md5: release.map(|release| release.md5),
+        }
+    });
     let row = part::Rollout {
         id: 0,
         revision: 0,
-        base: formal.version,
-        md5: formal.md5,
-        author: formal.author.clone(),
+        files,
+        author: formal
+            .first()
+            .map(|first| first.author.clone())
+            .unwrap_or_default(),
         note: None,
         is_gray: false,
         interruption: None,
         state: String::new(),
     };
     let rollout = rollout.turned(RolloutState::Promoted, None, rollout.started);
-    StoredRollout { key, row, rollout }
+    StoredRollout { keys, row, rollout }
 }
 
-/// Makes the start of a rollout from the publication of a formal release, and chooses the listeners of the first step.
+/// Makes the start of a rollout from changes of formal releases, and chooses the listeners of the first step.
 pub(crate) async fn prepare(
     app: &Application,
-    edit: Edit,
+    edits: Vec1<Edit>,
     plan: &RolloutPlan,
 ) -> Result<Start, RequestError> {
-    let key = table_key(edit.action.key());
-    let Action::Publish(publication) = &edit.action else {
-        return Err(refusal(&key, "a removal has no steps").into());
-    };
-    let mut rollout = planned(app, &key, plan)?;
+    let (keys, contents) = (keys_of(&edits), contents(&edits));
+    let key = keys.first();
+    if contents.is_empty() {
+        return Err(refusal(key, "a removal has no steps").into());
+    }
+    let mut rollout = planned(app, &keys, plan)?;
     app.configurations().check_no_upstream("a rollout")?;
-    if let Some(Repetition::Published(_)) = repetition(app, &edit, &rollout.plan).await? {
-        return Err(refusal(&key, "it has this content already")
+    if let Some(Repetition::Published(_)) = repetition(app, &edits, &rollout.plan).await? {
+        return Err(refusal(key, "it has this content already")
             .because(ErrorDetail::SameContent)
             .into());
     }
-    if let Some(obstacle) = obstacle(app, &key) {
-        return Err(refusal_for(&key, obstacle).into());
+    if let Some((key, obstacle)) = obstacle(app, &keys) {
+        return Err(refusal_for(key, obstacle).into());
     }
-    rollout.added_keys = added_keys(app, &edit).await?;
-    let survey = survey::take(app, &key, &rollout, publication.md5, Probing::Ahead).await;
+    rollout.added_keys = added_keys(app, &edits).await?;
+    let survey = survey::take(app, &contents, &rollout, Probing::Ahead).await;
     let now = clocks(app.executor().now()).wall;
     let started = app.scans().run(move |_| rollout.start(&survey, now)).await;
     Ok(command(
         app,
-        edit,
-        &started.map_err(|obstacle| refusal_for(&key, obstacle.into()))?,
+        edits,
+        &started.map_err(|obstacle| refusal_for(key, obstacle.into()))?,
     )?)
 }
 
-/// The first keys of a publication that the formal release lacks.
-pub(super) async fn added_keys(app: &Application, edit: &Edit) -> Result<Vec<String>, StoreError> {
+/// The first keys of these publications that the formal releases lack.
+pub(super) async fn added_keys(app: &Application, edits: &[Edit]) -> Result<Vec<String>, StoreError> {
+    let mut all = Vec::new();
+    for edit in edits {
+        if all.len() < MAX_ADDED_KEYS {
+            all.extend(added_keys_of(app, edit).await?);
+        }
+    }
+    all.truncate(MAX_ADDED_KEYS);
+    Ok(all)
+}
+
+async fn added_keys_of(app: &Application, edit: &Edit) -> Result<Vec<String>, StoreError> {
     let releases = app
         .configurations()
         .table()
@@ -251,33 +323,53 @@ pub(super) async fn added_keys(app: &Application, edit: &Edit) -> Result<Vec<Str
 }
 
 /// The start of a rollout in this state.
-pub(super) fn command(app: &Application, mut edit: Edit, rollout: &Rollout) -> Result<Start, StoreError> {
-    if let Action::Publish(publication) = &mut edit.action {
-        publication.audience = Some(Audience::Addresses(rollout.audience()));
+pub(super) fn command(
+    app: &Application,
+    mut edits: Vec1<Edit>,
+    rollout: &Rollout,
+) -> Result<Start, StoreError> {
+    for edit in &mut edits {
+        if let Action::Publish(publication) = &mut edit.action {
+            publication.audience = Some(Audience::Addresses(rollout.audience()));
+        }
     }
     Ok(Start {
-        edit,
+        edits,
         state: rollout.encode(app.store())?,
         report: transition::report(rollout),
     })
 }
 
-/// What keeps any rollout of a configuration from starting.
-pub(super) fn obstacle(app: &Application, key: &ConfigurationKey) -> Option<ApiError> {
+/// What keeps any rollout of these files from starting, and the file that it is about.
+pub(super) fn obstacle<'a>(
+    app: &Application,
+    keys: &'a Vec1<ConfigurationKey>,
+) -> Option<(&'a ConfigurationKey, ApiError)> {
     let rollouts = app.rollouts();
-    Some(if rollouts.get(key).is_some_and(|stored| stored.row.is_gray) {
-        ApiError::conflict("it has a rollout already; abort or promote that first")
-            .because(ErrorDetail::HasRollout)
-    } else if app.configurations().table().releases(key).gray().next().is_some() {
-        ApiError::conflict("it has a gray release; withdraw or promote that first")
-            .because(ErrorDetail::HasGrayRelease)
-    } else if !app.events().is_on() {
+    for key in keys {
+        let (why, detail) = if rollouts.get(key).is_some_and(|stored| stored.row.is_gray) {
+            (
+                "it has a rollout already; abort or promote that first",
+                ErrorDetail::HasRollout,
+            )
+        } else if app.configurations().table().releases(key).gray().next().is_some() {
+            (
+                "it has a gray release; withdraw or promote that first",
+                ErrorDetail::HasGrayRelease,
+            )
+        } else {
+            continue;
+        };
+        return Some((key, ApiError::conflict(why).because(detail)));
+    }
+    let obstacle = if !app.events().is_on() {
         ApiError::conflict("a rollout needs the event journal, which the setting events_size switches off")
-    } else if let Some(limit) = OpenRollouts::count(rollouts).reached_limit(key.namespace()) {
+    } else if let Some(limit) = OpenRollouts::count(rollouts).reached_limit(keys.first().namespace()) {
         ApiError::conflict(limit)
     } else {
         ApiError::conflict(app.configurations().check_no_upstream("a rollout").err()?)
-    })
+    };
+    Some((keys.first(), obstacle))
 }
 
 fn refusal(key: &ConfigurationKey, reason: impl Display) -> ApiError {

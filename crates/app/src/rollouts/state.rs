@@ -9,7 +9,7 @@ use rollcall_api_types::Time;
 use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
 use rollcall_configs::draft::table_key;
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::rollouts::{self as part, Change};
+use rollcall_consensus::parts::rollouts::{self as part, Change, RowName};
 use rollcall_core::{ConfigurationKey, Metrics, Now};
 use rollcall_node::Node;
 use rollcall_node::configurations::TracedContent;
@@ -20,6 +20,7 @@ use rollcall_platform::work_limit::WorkLimit;
 use rollcall_rollout::{Clocks, Rollout, Watch, finding};
 use rollcall_runtime::executor::Executor;
 use tracing::warn;
+use vec1::Vec1;
 
 use crate::configs::rollout_releases::RolloutReleases;
 use crate::store::documents::decode;
@@ -42,16 +43,18 @@ counters! {
 /// A row of the store, decoded.
 #[derive(Debug)]
 pub(crate) struct StoredRollout {
-    pub(super) key: ConfigurationKey,
+    pub(super) keys: Vec1<ConfigurationKey>,
     /// The row without its state.
     pub(super) row: part::Rollout,
     pub(super) rollout: Rollout,
 }
 
 impl StoredRollout {
-    fn read(key: ConfigurationKey, mut row: part::Rollout) -> Result<Self, StoreError> {
+    fn read(mut row: part::Rollout) -> Result<Self, StoreError> {
+        let keys = row.files.mapped_ref(|file| table_key(&file.key));
         let state = std::mem::take(&mut row.state);
-        let mut rollout = decode::<Rollout>(&state, format_args!("the rollout of {key}"))?.upgraded();
+        let mut rollout =
+            decode::<Rollout>(&state, format_args!("the rollout of {}", keys.first()))?.upgraded();
         if let Some(end) = &row.interruption {
             let state = if end.supersedes {
                 RolloutState::Superseded
@@ -61,13 +64,27 @@ impl StoredRollout {
             let (by, time) = (end.by.user.as_deref(), Time(end.time));
             rollout = rollout.turned(state, Some(finding(RolloutCause::Operator, by, time)), time);
         }
-        Ok(StoredRollout { key, row, rollout })
+        Ok(StoredRollout { keys, row, rollout })
+    }
+
+    /// Its first file, by which the store and the leader find it while it is open.
+    pub(super) fn key(&self) -> &ConfigurationKey {
+        self.keys.first()
+    }
+
+    /// Its files that have a content, each with the MD5 of that.
+    pub(super) fn contents(&self) -> Vec<(ConfigurationKey, [u8; 16])> {
+        let files = self.keys.iter().zip(&self.row.files);
+        files
+            .filter_map(|(key, file)| Some((key.clone(), file.md5?)))
+            .collect()
     }
 }
 
 /// The rollouts at this node.
 pub(crate) struct Rollouts {
-    pub(crate) rows: StoreMap<ConfigurationKey, StoredRollout>,
+    /// Each under all its files. One of several files has its id beside the key.
+    pub(crate) rows: StoreMap<(ConfigurationKey, Option<u64>), StoredRollout>,
     /// At the leader: what it sees of each rollout, by id.
     pub(super) watches: Mutex<BTreeMap<u64, Arc<Mutex<Watch>>>>,
     /// Held from the last check of the limits until a start is stored, because `config apply` sends several at once.
@@ -98,25 +115,33 @@ impl Rollouts {
     }
 
     pub(crate) fn apply_change(&self, change: Change) {
-        let key = table_key(&change.key);
         let now = change.now.and_then(|row| {
-            StoredRollout::read(key.clone(), *row)
+            StoredRollout::read(*row)
                 .inspect_err(|error| warn!(%error, "this node neither shows nor advances a rollout"))
                 .ok()
         });
-        self.rows.set(key, now);
+        let keys = match (change.name, &now) {
+            (RowName::File(key), _) => vec![(table_key(&key), None)],
+            (RowName::Set(id), Some(now)) => now.keys.iter().map(|key| (key.clone(), Some(id))).collect(),
+            (RowName::Set(id), None) => self
+                .rows
+                .all()
+                .into_keys()
+                .filter(|(_, set)| *set == Some(id))
+                .collect(),
+        };
+        self.rows.set_shared(keys, now.map(Arc::new));
     }
 
     /// Lets the node keep traces of the contents that are being rolled out.
     pub(crate) fn trace_at(&self, node: &Node, now: Now) {
-        let open = self
-            .rows
-            .all()
-            .into_iter()
-            .filter(|(_, stored)| stored.row.is_gray);
-        let contents = open.map(|(key, stored)| {
-            let part::Rollout { id, md5, .. } = stored.row;
-            (key, TracedContent { rollout: id, md5 })
+        let open = self.all().into_iter().filter(|stored| stored.row.is_gray);
+        let contents = open.flat_map(|stored| {
+            let rollout = stored.row.id;
+            stored
+                .contents()
+                .into_iter()
+                .map(move |(key, md5)| (key, TracedContent { rollout, md5 }))
         });
         node.configurations.trace(contents.collect(), now);
     }
@@ -124,43 +149,50 @@ impl Rollouts {
     /// The configurations whose rollouts have paused by themselves, each with the time of the pause.
     pub(crate) fn stalled(&self) -> Vec<(ConfigurationKey, Time)> {
         let stalled = self
-            .rows
             .all()
             .into_iter()
-            .filter(|(_, stored)| stored.rollout.is_stalled());
+            .filter(|stored| stored.rollout.is_stalled());
         stalled
-            .map(|(key, stored)| (key, stored.rollout.changed))
+            .map(|stored| (stored.key().clone(), stored.rollout.changed))
             .collect()
     }
 
+    /// The last rollout of a configuration.
     pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Arc<StoredRollout>> {
-        self.rows.get(key)
+        self.rows
+            .max_in((key.clone(), None)..=(key.clone(), Some(u64::MAX)), |stored| {
+                stored.row.id
+            })
     }
 
     pub(super) fn all(&self) -> Vec<Arc<StoredRollout>> {
-        self.rows.all().into_values().collect()
-    }
-
-    pub(super) fn count(&self, counts: impl Fn(RolloutState) -> bool) -> usize {
-        self.rows.count(|stored| counts(stored.rollout.state))
+        let once = self
+            .rows
+            .all()
+            .into_iter()
+            .filter(|((key, _), stored)| key == stored.key());
+        once.map(|(_, stored)| stored).collect()
     }
 
     fn metrics(&self, out: &mut Metrics) {
         self.counts.metrics(out);
+        let all = self.all();
+        let count =
+            |counts: fn(&Rollout) -> bool| all.iter().filter(|stored| counts(&stored.rollout)).count();
         out.gauge(
             "rollcall_rollouts_open",
             "Rollouts in the cluster that have not ended",
-            self.count(|state| !state.has_ended()),
+            count(|rollout| !rollout.state.has_ended()),
         );
         out.gauge(
             "rollcall_rollouts_paused",
             "Rollouts in the cluster that wait for a person",
-            self.count(|state| state == RolloutState::Paused),
+            count(|rollout| rollout.state == RolloutState::Paused),
         );
         out.gauge(
             "rollcall_rollouts_stalled",
             "Rollouts in the cluster that have paused although no person has asked for it",
-            self.rows.count(|stored| stored.rollout.is_stalled()),
+            count(Rollout::is_stalled),
         );
         out.gauge(
             "rollcall_rollout_probes_waiting",

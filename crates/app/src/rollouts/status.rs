@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rollcall_api_types::configurations::ConfigurationAttributes;
 use rollcall_api_types::rollouts::{
-    Rollout, RolloutCause, RolloutContent, RolloutProgress, RolloutStatus, RolloutsQuery,
+    Rollout, RolloutCause, RolloutContent, RolloutFile, RolloutProgress, RolloutStatus, RolloutsQuery,
 };
 use rollcall_api_types::{ApiError, ItemKind, Name, Page, U64};
 use rollcall_configs::draft::store_key;
@@ -51,11 +51,17 @@ impl Question for ProgressQuestion {
 /// # Errors
 /// A wrong cursor.
 pub fn list(app: &Application, sender: &Sender, query: &RolloutsQuery) -> Result<Page<Rollout>, ApiError> {
-    let (mut all, namespace) = (app.rollouts().all(), query.namespace.as_deref().map(namespace_of));
-    all.retain(|stored| {
-        sender.scope.shows(&stored.key) && namespace.is_none_or(|id| id == stored.key.namespace())
-    });
-    Ok(Page::of(all, &query.paging, |stored| Reverse(stored.row.id))?.map(|stored| shown(&stored, sender)))
+    let (all, namespace) = (app.rollouts().all(), query.namespace.as_deref().map(namespace_of));
+    let is_wanted = |key: &&ConfigurationKey| {
+        sender.scope.shows(*key) && namespace.is_none_or(|id| id == key.namespace())
+    };
+    let found = all
+        .iter()
+        .filter_map(|stored| Some((stored, stored.keys.iter().find(is_wanted)?)));
+    let page = Page::of(found.collect(), &query.paging, |(stored, _)| {
+        Reverse(stored.row.id)
+    })?;
+    Ok(page.map(|(stored, key)| shown(stored, key, sender)))
 }
 
 /// The last rollout of a configuration.
@@ -76,7 +82,7 @@ pub async fn status(app: &Application, sender: &Sender, name: &Name) -> Result<R
         },
     }
     Ok(RolloutStatus {
-        rollout: shown(&stored, sender),
+        rollout: shown(&stored, &key, sender),
         progress,
     })
 }
@@ -89,12 +95,13 @@ pub async fn content(app: &Application, name: &Name) -> Result<RolloutContent, R
     let key = key_of(name)?;
     // Without a quorum, this member's copy must do, as for the status.
     let _ = app.store().catch_up().await;
-    let (id, key) = (find(app, &key)?.row.id, store_key(&key));
+    let (stored, key) = (find(app, &key)?, store_key(&key));
+    let id = stored.row.release_id(&key).ok_or_else(|| removes(name))?;
     let text = app
         .configurations()
         .read_rows(move |rows| part::text(rows, &key, id));
     Ok(RolloutContent {
-        id: U64(id),
+        id: U64(stored.row.id),
         content: String::from_utf8_lossy(&text.await?.ok_or_else(|| dropped(name))?).into_owned(),
     })
 }
@@ -106,12 +113,19 @@ pub async fn content(app: &Application, name: &Name) -> Result<RolloutContent, R
 pub async fn attributes(app: &Application, name: &Name) -> Result<ConfigurationAttributes, RequestError> {
     let key = key_of(name)?;
     let _ = app.store().catch_up().await;
-    let (id, key) = (find(app, &key)?.row.id, store_key(&key));
+    let (stored, key) = (find(app, &key)?, store_key(&key));
+    let id = stored.row.release_id(&key).ok_or_else(|| removes(name))?;
     let release = app
         .configurations()
         .read_rows(move |rows| part::release(rows, &key, id));
     let release = release.await?.ok_or_else(|| dropped(name))?;
     Ok(attributes_of(&name.name, &release.attributes))
+}
+
+fn removes(name: &Name) -> ApiError {
+    ApiError::not_found(format!(
+        "the rollout removes {name}, and so has no content for it"
+    ))
 }
 
 fn dropped(name: &Name) -> ApiError {
@@ -127,7 +141,26 @@ pub(super) fn find(app: &Application, key: &ConfigurationKey) -> Result<Arc<Stor
     })
 }
 
-pub(super) fn shown(StoredRollout { key, row, rollout }: &StoredRollout, sender: &Sender) -> Rollout {
+/// A rollout with the name and the content of one of its files.
+pub(super) fn shown(
+    StoredRollout { keys, row, rollout }: &StoredRollout,
+    key: &ConfigurationKey,
+    sender: &Sender,
+) -> Rollout {
+    let all = keys.iter().zip(&row.files);
+    let named = all
+        .clone()
+        .find(|(other, _)| *other == key)
+        .map_or(row.files.first(), |(_, file)| file);
+    let readable = all.filter(|(key, _)| sender.scope.shows(*key));
+    let n_hidden = keys.len() - readable.clone().count();
+    let files = readable
+        .filter(|_| keys.len() > 1)
+        .map(|(key, file)| RolloutFile {
+            name: name_of(key),
+            base_version: U64(file.base),
+            md5: file.md5.map(|md5| hex(&md5)),
+        });
     Rollout {
         name: name_of(key),
         id: U64(row.id),
@@ -143,13 +176,20 @@ pub(super) fn shown(StoredRollout { key, row, rollout }: &StoredRollout, sender:
         applications: rollout.reach(&|service| sender.scope.shows(&known_key(service))),
         tolerated: rollout.tolerated.clone(),
         tolerated_count: rollout.n_tolerated,
-        added_keys: rollout.added_keys.clone(),
-        base_version: U64(row.base),
-        md5: hex(&row.md5),
+        added_keys: rollout
+            .added_keys
+            .iter()
+            .filter(|_| n_hidden == 0)
+            .cloned()
+            .collect(),
+        base_version: U64(named.base),
+        md5: named.md5.map(|md5| hex(&md5)).unwrap_or_default(),
         author: row.author.user.as_deref().map(Into::into),
         note: row.note.as_deref().map(Into::into),
         started_at: rollout.started,
         changed_at: rollout.changed,
         may: sender.may(key),
+        files: files.collect(),
+        hidden_files: (n_hidden > 0).then_some(n_hidden),
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the listeners to a configuration at all members, joins them with instances, and asks their health paths.
+//! Finds the listeners to the files of a rollout at all members, joins them with instances, and asks their health paths.
 
 use std::collections::BTreeSet;
 
@@ -82,21 +82,21 @@ fn publisher(node: &Node, client: &LocalClient) -> Option<Publisher> {
     })
 }
 
-/// The services that a rollout of this configuration watches.
-pub(super) fn services(key: &ConfigurationKey, rollout: &Rollout) -> WatchedServices {
-    WatchedServices::new(key.namespace(), &rollout.plan.services)
+/// The services that a rollout in this namespace watches.
+pub(super) fn services(namespace: &str, rollout: &Rollout) -> WatchedServices {
+    WatchedServices::new(namespace, &rollout.plan.services)
 }
 
-/// Surveys the listeners. `md5` is that of the content of the rollout.
+/// Surveys the listeners to any of these files, which have the MD5 of their content in the rollout.
 pub(super) async fn take(
     app: &Application,
-    key: &ConfigurationKey,
+    contents: &[(ConfigurationKey, [u8; 16])],
     rollout: &Rollout,
-    md5: [u8; 16],
     probing: Probing,
 ) -> Survey {
     let began = app.executor().now().mono.0;
-    let (found, mut missing) = listeners::present(app, &cluster(), key).await;
+    let (keys, md5s): (Vec<_>, Vec<_>) = contents.iter().map(|(key, md5)| (key.clone(), hex(md5))).unzip();
+    let (found, mut missing) = listeners::present(app, &cluster(), &keys).await;
     let ips = found.iter().map(|one| SmolStr::from(host::canonical(&one.ip)));
     let ips = (found.len() <= MAX_ASKED).then(|| ips.filter(|ip| host::ip_of(ip).is_some()).collect());
     let publishers = ask_all(app, &cluster(), PublishersHere(ips)).await;
@@ -105,11 +105,10 @@ pub(super) async fn take(
             missing.push(member);
         }
     }
-    let services = services(key, rollout);
+    let services = services(keys.first().map_or("", ConfigurationKey::namespace), rollout);
     let own = rollout.clone();
     let joining = app.scans().run(move |node| {
-        let md5 = hex(&md5);
-        let listeners: Vec<_> = found.into_iter().map(|one| listener(one, &md5)).collect();
+        let listeners: Vec<_> = found.into_iter().map(|one| listener(one, &md5s)).collect();
         let mut join = Join::new(&own, &services, &listeners, missing);
         let answers = publishers.answers.into_iter();
         join.add_publishers(&answers.flat_map(|(_, found)| found).collect::<Vec<_>>());
@@ -139,11 +138,11 @@ pub(super) async fn take(
     survey
 }
 
-fn listener(one: Listening, md5: &str) -> Listener {
+fn listener(one: Listening, md5s: &[String]) -> Listener {
     Listener {
         channel: one.channel(),
         is_answered: one.answered().is_some(),
-        has_content: one.md5.as_deref() == Some(md5),
+        has_content: one.has_all(md5s),
         ip: one.ip,
         remote_ip: one.remote,
         application: one.app,

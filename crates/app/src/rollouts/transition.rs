@@ -40,7 +40,7 @@ pub(super) async fn commit(
     // A rollout of 0.2.0 has reported its promotion before its last wait.
     let is_news = stored.row.is_gray;
     let update = Update {
-        key: store_key(&stored.key),
+        key: store_key(stored.key()),
         revision: stored.row.revision,
         // The start has checked the level of the plan, and no older member may hold up a withdrawal.
         state: serde_json::to_string(next).unwrap_or_default(),
@@ -50,7 +50,7 @@ pub(super) async fn commit(
     };
     let is_done = write(app, Command::Update(Box::new(update))).await?;
     if is_done && is_news {
-        info!(configuration = %stored.key, state = next.summary(), "a rollout has changed");
+        info!(configuration = %stored.key(), state = next.summary(), "a rollout has changed");
         match next.state {
             RolloutState::Promoted => app.rollouts().counts.promoted.add(),
             RolloutState::Withdrawn => app.rollouts().counts.withdrawn.add(),
@@ -88,5 +88,5 @@ pub(super) fn report(rollout: &Rollout) -> Report {
 
 /// Removes a rollout that has ended.
 pub(super) async fn forget(app: &Application, stored: &StoredRollout) -> Result<bool, Refusal> {
-    write(app, Command::Forget(store_key(&stored.key), stored.row.revision)).await
+    write(app, Command::Forget(stored.row.row_name(), stored.row.revision)).await
 }

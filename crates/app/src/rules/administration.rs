@@ -136,7 +136,7 @@ pub async fn requirements(
     let mut rules = configurations.table().rules().to_vec();
     rules.retain(|rule| rule.holds_for(&stored_key, &exemption.roles));
     let needs_rollout = rules.iter().any(|rule| rule.rollout.is_some())
-        && configurations.listeners(&key).await != Listeners::Absent;
+        && configurations.listeners(std::slice::from_ref(&key)).await != Listeners::Absent;
     let undone = !rules.is_empty()
         && configurations
             .read_rows(move |rows| was_undone(rows, &stored_key))
@@ -144,13 +144,15 @@ pub async fn requirements(
     Ok(Requirements {
         patterns: rules.iter().map(|rule| rule.pattern.to_string()).collect(),
         review: rules.iter().any(|rule| rule.review),
-        rollout: needs_rollout.then(|| default_plan(app, &key)).transpose()?,
+        rollout: needs_rollout
+            .then(|| default_plan(app, std::slice::from_ref(&key)))
+            .transpose()?,
         may_propose: exec
             .node()
             .rights()
             .scope_with_login(&sender.identity, exec.now())
             .is_ok(),
-        enforce_plan: enforced_plan(app, &key, &exemption.roles)?.is_some(),
+        enforce_plan: enforced_plan(app, std::slice::from_ref(&key), &exemption.roles)?.is_some(),
         undone,
     })
 }

@@ -35,10 +35,10 @@ impl Question for ServedFor {
 pub(crate) struct Census(pub(crate) Application);
 
 impl ListenerCensus for Census {
-    fn listeners<'a>(&'a self, key: &'a ConfigurationKey) -> BoxFuture<'a, Listeners> {
+    fn listeners<'a>(&'a self, keys: &'a [ConfigurationKey]) -> BoxFuture<'a, Listeners> {
         Box::pin(async move {
             let cluster = cluster();
-            let (found, missing) = listeners::present(&self.0, &cluster, key).await;
+            let (found, missing) = listeners::present(&self.0, &cluster, keys).await;
             if !found.is_empty() {
                 return Listeners::Present;
             }
@@ -59,7 +59,7 @@ impl ListenerCensus for Census {
 
     fn without_secrets<'a>(&'a self, key: &'a ConfigurationKey) -> BoxFuture<'a, Vec<(Reader, String)>> {
         Box::pin(async move {
-            let (found, _) = listeners::present(&self.0, &cluster(), key).await;
+            let (found, _) = listeners::present(&self.0, &cluster(), std::slice::from_ref(key)).await;
             let denied = found.iter().filter(|listener| !listener.receives_secrets);
             denied
                 .map(|listener| (listener.reader(), listener.label()))

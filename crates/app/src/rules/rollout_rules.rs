@@ -1,6 +1,8 @@
 //! What rules ask of a rollout beyond its start: a plan as careful as theirs, and no skipping of steps. Plans are opaque to the
 //! store, so the receiving member decides.
 
+use std::slice;
+
 use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_configs::draft::store_key;
 use rollcall_configs::rule_refusal::{Demand, RuleRefusal};
@@ -21,23 +23,27 @@ use crate::request::sender::Sender;
 /// Refuses a plan that is less careful than one that a rule enforces. An override is added to the note of the change.
 pub(crate) fn check_plan(
     app: &Application,
-    key: &ConfigurationKey,
+    keys: &[ConfigurationKey],
     wanted: &RolloutPlan,
     exemption: &Exemption,
     note: &mut Option<SmolStr>,
 ) -> Result<(), RequestError> {
-    let Some((pattern, enforced)) = plans::enforced_plan(app, key, &exemption.roles)? else {
-        return Ok(());
-    };
-    let plan = Plan::with_defaults(wanted, &plans::default_plan(app, key)?)?;
-    let Some(lack) = lack(&plan, &Plan::new(&enforced)?) else {
-        return Ok(());
-    };
-    let passes = overridden(app, key, pattern, Demand::Plan(lack), exemption)?;
-    *note = Some(match note.take() {
-        Some(note) => format_smolstr!("{passes}; {note}"),
-        None => passes,
-    });
+    for key in keys {
+        let Some((pattern, enforced)) = plans::enforced_plan(app, slice::from_ref(key), &exemption.roles)?
+        else {
+            continue;
+        };
+        let plan = Plan::with_defaults(wanted, &plans::default_plan(app, keys)?)?;
+        let Some(lack) = lack(&plan, &Plan::new(&enforced)?) else {
+            continue;
+        };
+        let passes = overridden(app, key, pattern, Demand::Plan(lack), exemption)?;
+        *note = Some(match note.take() {
+            Some(note) => format_smolstr!("{passes}; {note}"),
+            None => passes,
+        });
+        break;
+    }
     Ok(())
 }
 
@@ -45,24 +51,27 @@ pub(crate) fn check_plan(
 pub(crate) fn check_promotion(
     app: &Application,
     sender: &Sender,
-    key: &ConfigurationKey,
+    keys: &[ConfigurationKey],
     rollout: &Rollout,
 ) -> Result<Writer, RequestError> {
     let mut writer = author_of(sender);
     let exemption = exemption(&writer, app.executor());
-    let enforcing =
-        plans::enforced_plan(app, key, &exemption.roles)?.map(|(pattern, _)| (pattern, Demand::AllSteps));
-    let reviewing = || {
-        let all = app.configurations().table().rules();
-        let rule = all
-            .iter()
-            .find(|rule| rule.review && rule.holds_for(&store_key(key), &exemption.roles))?;
-        (!is_second_user(app, sender, rollout)).then(|| (rule.pattern.clone(), Demand::SecondUser))
-    };
-    if let Some((pattern, demand)) = enforcing.or_else(reviewing) {
-        let passes = overridden(app, key, pattern, demand, &exemption)?;
-        let name = writer.user.as_deref().unwrap_or("an operator");
-        writer.user = Some(format_smolstr!("{name}, who {passes}"));
+    for key in keys {
+        let enforcing = plans::enforced_plan(app, slice::from_ref(key), &exemption.roles)?
+            .map(|(pattern, _)| (pattern, Demand::AllSteps));
+        let reviewing = || {
+            let all = app.configurations().table().rules();
+            let rule = all
+                .iter()
+                .find(|rule| rule.review && rule.holds_for(&store_key(key), &exemption.roles))?;
+            (!is_second_user(app, sender, rollout)).then(|| (rule.pattern.clone(), Demand::SecondUser))
+        };
+        if let Some((pattern, demand)) = enforcing.or_else(reviewing) {
+            let passes = overridden(app, key, pattern, demand, &exemption)?;
+            let name = writer.user.as_deref().unwrap_or("an operator");
+            writer.user = Some(format_smolstr!("{name}, who {passes}"));
+            break;
+        }
     }
     Ok(writer)
 }

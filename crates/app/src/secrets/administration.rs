@@ -169,7 +169,7 @@ async fn added(
     name: &VersionName,
     class: Class,
 ) -> AddedSecret {
-    let (mut denied, _) = listeners::present(app, sender, key).await;
+    let (mut denied, _) = listeners::present(app, sender, std::slice::from_ref(key)).await;
     denied.retain(|listener| !listener.receives_secrets);
     let named = denied
         .iter()

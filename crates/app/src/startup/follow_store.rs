@@ -50,47 +50,7 @@ pub fn follow_store(
                 match update {
                     Update::Reload => begin_reload(&app, node),
                     Update::Changes(changes) => {
-                        let has_fallbacks = changes.iter().any(|it| matches!(it, Change::Fallback(_)));
-                        for change in changes {
-                            match change {
-                                Change::Bridge(state) => {
-                                    if let Some(bridge) = app.bridge() {
-                                        bridge.apply_change(*state);
-                                    }
-                                }
-                                Change::Instance(change) => {
-                                    persistent_instances::apply_change(node, change, turn)
-                                }
-                                Change::Configuration(ConfigurationChange::Recorded(entry)) => {
-                                    events::configurations::record(node, &entry)
-                                }
-                                Change::Configuration(change) => {
-                                    configurations.apply_change(change, node, turn)
-                                }
-                                Change::Proposal(change) => app.proposals().apply_change(change),
-                                Change::ClosedProposal(change) => app.proposals().apply_closed_change(change),
-                                Change::Secret(_) => {} // The vault has it already.
-                                Change::Users(change) => users.apply_change(*change),
-                                Change::Fallback(change) => app.fallback_rows().set(change.key, change.now),
-                                Change::Site(change) => {
-                                    app.site_rows().set(change.name, change.now);
-                                    // Before the first complete copy, saved lists would seem to be of removed sites.
-                                    if until_caught_up.is_none() {
-                                        polls::follow_rows(&app);
-                                    }
-                                }
-                                Change::Rollout(change) => {
-                                    app.rollouts().apply_change(change);
-                                    app.rollouts().trace_at(node, turn.now);
-                                }
-                                Change::Notice(number, notice) => {
-                                    events::configurations::record_notice(node, number, *notice)
-                                }
-                            }
-                        }
-                        if has_fallbacks {
-                            apply_fallbacks(&app, node, turn);
-                        }
+                        apply_changes(&app, changes, until_caught_up.is_none(), node, turn)
                     }
                     Update::Complete => complete(&app, node, turn),
                 }
@@ -102,6 +62,63 @@ pub fn follow_store(
             }
         }
     })
+}
+
+/// `has_copy` is false until the first complete copy of the store.
+fn apply_changes(app: &Application, changes: Vec<Change>, has_copy: bool, node: &Node, turn: &mut Turn<'_>) {
+    // All files of a set can be read before anybody hears of one.
+    let of_configurations = changes.iter().filter_map(|change| match change {
+        Change::Configuration(change) => Some(change),
+        _ => None,
+    });
+    let mut replaced = app
+        .configurations()
+        .table()
+        .apply_changes(of_configurations)
+        .into_iter();
+    let has_fallbacks = changes.iter().any(|it| matches!(it, Change::Fallback(_)));
+    let mut set = 0..0;
+    for change in changes {
+        match change {
+            Change::Bridge(state) => {
+                if let Some(bridge) = app.bridge() {
+                    bridge.apply_change(*state);
+                }
+            }
+            Change::Instance(change) => persistent_instances::apply_change(node, change, turn),
+            Change::Configuration(change) => {
+                app.configurations()
+                    .announce(&change, replaced.next().flatten(), node, turn);
+                match change {
+                    ConfigurationChange::Set(versions) => set = versions,
+                    ConfigurationChange::Recorded(entry) => {
+                        events::configurations::record(node, &entry, &set)
+                    }
+                    _ => {}
+                }
+            }
+            Change::Proposal(change) => app.proposals().apply_change(change),
+            Change::ClosedProposal(change) => app.proposals().apply_closed_change(change),
+            Change::Secret(_) => {} // The vault has it already.
+            Change::Users(change) => app.users().apply_change(*change),
+            Change::Fallback(change) => app.fallback_rows().set(change.key, change.now),
+            Change::Site(change) => {
+                app.site_rows().set(change.name, change.now);
+                // Before the first complete copy, saved lists would seem to be of removed sites.
+                if has_copy {
+                    polls::follow_rows(app);
+                }
+            }
+            Change::Rollout(change) => {
+                app.rollouts().apply_change(change);
+                app.rollouts().trace_at(node, turn.now);
+            }
+            Change::Notice(number, notice) => events::configurations::record_notice(node, number, *notice),
+        }
+    }
+    if has_fallbacks {
+        apply_fallbacks(app, node, turn);
+    }
 }
 
 /// Prepares each copy in memory for all rows of its part.

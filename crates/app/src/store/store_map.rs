@@ -1,6 +1,7 @@
 //! This member's copy of the rows of one table of the store. `follow_store` fills it, and reloads it after a snapshot.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use parking_lot::RwLock;
@@ -34,13 +35,20 @@ impl<K: Ord + Clone, V> StoreMap<K, V> {
 
     /// Sets a row. `None` removes it.
     pub(crate) fn set(&self, key: K, row: Option<V>) {
+        self.set_shared([key], row.map(Arc::new));
+    }
+
+    /// Sets one row under several keys, in one step.
+    pub(crate) fn set_shared(&self, keys: impl IntoIterator<Item = K>, row: Option<Arc<V>>) {
         let mut reloaded = self.reloaded.write();
         let mut shown = self.rows.write();
         let rows = reloaded.as_mut().unwrap_or(&mut shown);
-        match row {
-            Some(row) => rows.insert(key, Arc::new(row)),
-            None => rows.remove(&key),
-        };
+        for key in keys {
+            match &row {
+                Some(row) => rows.insert(key, row.clone()),
+                None => rows.remove(&key),
+            };
+        }
         self.changed.notify_one();
     }
 
@@ -54,6 +62,16 @@ impl<K: Ord + Clone, V> StoreMap<K, V> {
 
     pub(crate) fn get(&self, key: &K) -> Option<Arc<V>> {
         self.rows.read().get(key).cloned()
+    }
+
+    /// The row in a range of keys that comes last by some order.
+    pub(crate) fn max_in(&self, keys: RangeInclusive<K>, order: impl Fn(&V) -> u64) -> Option<Arc<V>> {
+        self.rows
+            .read()
+            .range(keys)
+            .map(|(_, row)| row)
+            .max_by_key(|row| order(row))
+            .cloned()
     }
 
     pub(crate) fn all(&self) -> Rows<K, V> {

@@ -1,6 +1,7 @@
 //! Finds what has changed, and queues it. Each write has the messages together with the state that they report, so a new
 //! leader neither misses a change nor makes a second event of it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -210,8 +211,12 @@ impl Collector {
             let (events, cursor) = config_events::read(app, self.checkpoint.cursor..end).await?;
             collection.checkpoint.cursor = cursor;
             for event in events {
-                let mut ids =
-                    receivers.matching_ids(event.kind, Some(event.name.each_ref().map(|part| part.as_str())));
+                let names = event
+                    .keys
+                    .iter()
+                    .map(|key| [&*key.namespace, &key.group, &key.data_id]);
+                let ids = names.flat_map(|name| receivers.matching_ids(event.kind, Some(name)));
+                let mut ids = Vec::from_iter(BTreeSet::from_iter(ids));
                 ids.retain(|id| *id < event.version);
                 let message = message(event.id, &event.payload, None, app.executor().now());
                 collection

@@ -7,12 +7,14 @@ use rollcall_api_types::events::{Cause, EventAuthor};
 use rollcall_api_types::webhooks::WebhookEventType;
 use rollcall_api_types::{ColdSort, Time, U64};
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::configurations::{self as part, ChangeKind, Recorded, ReleaseKey};
+use rollcall_consensus::parts::configurations::{
+    self as part, ChangeKind, Key, Recorded, ReleaseKey, change_sets,
+};
 use rollcall_consensus::parts::notices::{self, Notice, NoticeKind};
 use rollcall_core::limits;
-use rollcall_webhooks::payload::{ConfigData, ConfigVersion, Event, NoticeData, Payload, Why};
+use rollcall_webhooks::payload::{self, ConfigData, ConfigVersion, Event, NoticeData, Payload, Why};
 use serde_json::Map;
-use smol_str::SmolStr;
+
 use tracing::warn;
 
 use crate::application::Application;
@@ -25,8 +27,8 @@ const BATCH: usize = 100;
 pub(super) struct ConfigEvent {
     pub(super) id: String,
     pub(super) kind: WebhookEventType,
-    /// Namespace, group and data id.
-    pub(super) name: [SmolStr; 3],
+    /// Its configurations.
+    pub(super) keys: Vec<Key>,
     /// Number of the write.
     pub(super) version: u64,
     pub(super) payload: Payload,
@@ -61,7 +63,9 @@ pub(super) async fn read(
                 (Some(md5), _) => Some(*md5),
                 (None, _) => part::md5_after(rows, number, &recorded)?,
             };
-            events.push(event(number, recorded, md5, &cluster));
+            let set = change_sets::versions(rows, recorded.version)?;
+            let set = (set.end - set.start > 1).then_some(U64(set.start));
+            events.push(event(number, recorded, md5, set, &cluster));
         }
         let notices = notices::last_in(rows, numbers.start..next, usize::MAX)?;
         events.extend(
@@ -79,6 +83,7 @@ fn event(
     number: u64,
     Recorded { version, entry, note }: Recorded,
     md5: Option<[u8; 16]>,
+    set: Option<U64>,
     cluster: &str,
 ) -> ConfigEvent {
     let release = |version, md5: Option<[u8; 16]>| ConfigVersion {
@@ -97,6 +102,7 @@ fn event(
         before: (entry.what != ChangeKind::Created)
             .then(|| release(entry.release.version, Some(entry.release.md5))),
         after: (entry.what != ChangeKind::Removed).then(|| release(version, md5)),
+        change: set,
         why: Why {
             cause: Cause::Operator,
             by: Some(author(&entry.by)),
@@ -112,7 +118,7 @@ fn event(
     ConfigEvent {
         id: format!("msg_{:x}h{number:x}", entry.time),
         kind,
-        name: [entry.key.namespace, entry.key.group, entry.key.data_id],
+        keys: vec![entry.key],
         version,
         payload: Payload {
             event,
@@ -134,7 +140,10 @@ fn author(by: &part::Author) -> EventAuthor {
 }
 
 fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
-    let key = notice.key;
+    let (key, several) = (
+        notice.keys.first(),
+        notice.keys.iter().filter(|_| notice.keys.len() > 1),
+    );
     let details = match notice.details.as_str() {
         "" => Map::new(),
         // An error would hold up all later events.
@@ -147,6 +156,7 @@ fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
         namespace: key.namespace.to_string(),
         group: key.group.to_string(),
         name: key.data_id.to_string(),
+        names: payload::names(several.map(|key| key.data_id.to_string())),
         id: U64(notice.id),
         by: (notice.by != part::Author::default()).then(|| author(&notice.by)),
         reason: notice.reason.as_deref().map(clipped),
@@ -164,7 +174,7 @@ fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
     ConfigEvent {
         id: format!("msg_{:x}p{number:x}", notice.time),
         kind,
-        name: [key.namespace, key.group, key.data_id],
+        keys: notice.keys.into(),
         version: number / part::first_number(1),
         payload: Payload {
             event,

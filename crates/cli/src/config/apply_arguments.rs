@@ -39,6 +39,9 @@ pub(crate) struct Apply {
     /// exit with 1 if something differs, and with 2 for an error
     #[arg(long, requires = "dry_run")]
     pub exit_code: bool,
+    /// make all changes or none, with one proposal and one undo
+    #[arg(long, conflicts_with = "forget")]
+    pub together: bool,
     /// also remove applied configurations whose file is gone
     #[arg(long)]
     pub prune: bool,

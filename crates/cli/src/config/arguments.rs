@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueHint};
-use rollcall_api_types::U64;
 use rollcall_api_types::configurations::ConfigurationType;
+use rollcall_api_types::{Time, U64};
+use rollcall_transfer::changes::file::Rename;
 
 use super::apply_arguments::Apply;
 use super::plan_flags::PlanFlags;
@@ -16,6 +17,7 @@ use crate::common_flags::{
 };
 use crate::library::Protocol;
 use crate::naming::selection::choice;
+use crate::output::times::past;
 
 /// Keeps the many subcommands on one screen.
 const COMPACT_HELP: &str = "{usage-heading} {usage}\nCommands:\n{subcommands}\n\n{options}";
@@ -56,18 +58,8 @@ pub(crate) enum ConfigAction {
     /// Lists who listens to a configuration, and who has the present text
     #[command(arg = json())]
     Listeners(OneConfiguration),
-    /// Lists all versions with author and note, the newest first
-    #[command(arg = json())]
-    History {
-        #[command(flatten)]
-        of: OneConfiguration,
-        /// only the changes of this key, with its old and new values
-        #[arg(long, value_name = "path")]
-        key: Option<String>,
-    },
-    /// Takes back the last change. A second time brings the change back
-    #[command(arg = override_rule(), arg = allow())]
-    Undo(OneConfiguration),
+    History(History),
+    Undo(Undo),
     /// Publishes a former version anew, with its attributes; also after a removal
     #[command(arg = allow())]
     Rollback {
@@ -89,7 +81,7 @@ pub(crate) enum ConfigAction {
     #[command(alias = "copy")]
     #[command(arg = override_rule(), arg = allow())]
     Clone(Copies),
-    TakeOver(TakeKeys),
+    TakeOver(TakeOver),
     #[command(arg = override_rule(), arg = allow())]
     Import(Import),
     Export(Export),
@@ -313,26 +305,99 @@ pub(crate) struct Copies {
     pub dry_run: bool,
 }
 
-/// Takes over chosen keys from another namespace, and prints what changes
+/// Takes over chosen keys from another namespace, or a saved change
 #[derive(Args)]
-#[command(arg = allow())]
-pub(crate) struct TakeKeys {
-    #[command(flatten)]
-    pub of: OneConfiguration,
+#[command(arg = allow().hide(true))]
+pub(crate) struct TakeOver {
+    /// name of the configuration
+    #[arg(required_unless_present = "file", conflicts_with = "file")]
+    pub data_id: Option<String>,
     /// as `diff --against` prints them; a key that the source lacks is removed
-    #[arg(required = true)]
+    #[arg(required_unless_present = "file")]
     pub keys: Vec<String>,
+    #[command(flatten)]
+    pub place: InGroup,
     /// the namespace of the source
-    #[arg(long, value_name = "namespace")]
-    pub from: String,
+    #[arg(
+        long,
+        value_name = "namespace",
+        required_unless_present = "file",
+        conflicts_with = "file"
+    )]
+    pub from: Option<String>,
     /// the name of the source [default: the same]
-    #[arg(long, value_name = "name")]
+    #[arg(long, value_name = "name", conflicts_with = "file")]
     pub from_name: Option<String>,
+    /// merge a file of `diff --save`, and submit it as one set
+    #[arg(long, value_name = "path", value_hint = ValueHint::FilePath)]
+    pub file: Option<PathBuf>,
+    /// leave this configuration of the file out
+    #[arg(long, value_name = "name", conflicts_with = "from")]
+    pub except: Vec<String>,
+    /// open its merged content in the editor first
+    #[arg(long, value_name = "name", conflicts_with = "from")]
+    pub edit: Vec<String>,
+    /// replace the end of data ids, as in -dev.yml=-prod.yml
+    #[arg(
+        long,
+        value_name = "old=new",
+        conflicts_with = "from",
+        allow_hyphen_values = true
+    )]
+    pub rename: Vec<Rename>,
+    /// also remove what the source has removed
+    #[arg(long, conflicts_with = "from")]
+    pub prune: bool,
+    /// only change the files GROUP/DATA_ID of this checkout
+    #[arg(long, value_name = "folder", conflicts_with_all = ["from", "namespace"], value_hint = ValueHint::DirPath)]
+    pub dir: Option<PathBuf>,
     #[command(flatten)]
     pub why: Why,
     /// only say what would happen
     #[arg(long)]
     pub dry_run: bool,
+}
+
+/// Lists the versions of a configuration, or the changes of a namespace
+#[derive(Args)]
+#[command(arg = json())]
+pub(crate) struct History {
+    /// name of the configuration [default: all changes, with their keys]
+    pub data_id: Option<String>,
+    #[command(flatten)]
+    pub place: InGroup,
+    /// only the changes of this key, with its old and new values
+    #[arg(long, value_name = "path", requires = "data_id")]
+    pub key: Option<String>,
+    /// without a data id: from this time on, such as 14d or 2030-01-24
+    #[arg(long, value_name = "time", value_parser = past, conflicts_with = "data_id")]
+    pub since: Option<Time>,
+    /// without a data id: before this time
+    #[arg(long, value_name = "time", value_parser = past, conflicts_with = "data_id")]
+    pub until: Option<Time>,
+    /// without a data id: only the newest changes
+    #[arg(long, value_name = "number", value_parser = limit(), conflicts_with = "data_id")]
+    pub limit: Option<usize>,
+}
+
+/// Takes back the last change. A second time brings the change back
+#[derive(Args)]
+#[command(arg = override_rule(), arg = allow())]
+pub(crate) struct Undo {
+    /// name of the configuration
+    #[arg(required_unless_present = "change", conflicts_with = "change")]
+    pub data_id: Option<String>,
+    #[command(flatten)]
+    pub place: InGroup,
+    /// only if this is still its version
+    #[arg(long, value_name = "number", conflicts_with = "change")]
+    pub version: Option<U64>,
+    /// all files of this change, as `history` shows it
+    #[arg(long, value_name = "id")]
+    pub change: Option<U64>,
+    /// leave this file of the change as it is
+    #[arg(long, value_name = "name", conflicts_with = "data_id")]
+    pub except: Vec<String>,
 }
 
 /// Saves the configurations of a namespace in a zip file, or those of all in a folder
@@ -363,15 +428,18 @@ pub(crate) struct Search {
 
 /// Shows the last change, or what differs from a file or another namespace
 #[derive(Args)]
-#[command(arg = json().requires("against"))]
+#[command(arg = json().requires("against"), group = ArgGroup::new("changes").conflicts_with_all(["against", "from", "to"]))]
 #[command(mut_arg("group", |group| group.help(GROUP_OF_MANY)))]
 pub(crate) struct Diff {
     /// name of the configuration
-    #[arg(required_unless_present = "against")]
+    #[arg(required_unless_present_any = ["against", "changes"])]
     pub data_id: Option<String>,
     /// the text to compare with, - for standard input
     #[arg(value_hint = ValueHint::FilePath, conflicts_with = "against")]
     pub file: Option<String>,
+    /// With `--change` and `--since`, all positional arguments are data ids.
+    #[arg(requires = "changes", hide = true)]
+    pub further: Vec<String>,
     #[command(flatten)]
     pub place: InGroup,
     /// the older version [default: the one before]
@@ -386,6 +454,15 @@ pub(crate) struct Diff {
     /// the name of the configuration there [default: the same]
     #[arg(long, value_name = "name", requires_all = ["against", "data_id"])]
     pub against_name: Option<String>,
+    /// all files of this change, or only the data ids
+    #[arg(long, value_name = "id", group = "changes")]
+    pub change: Option<U64>,
+    /// all changes of the namespace from this time on, or only the data ids
+    #[arg(long, value_name = "time", value_parser = past, group = "changes")]
+    pub since: Option<Time>,
+    /// write those changes to a file, for `take-over --file`
+    #[arg(long, value_name = "path", requires = "changes", value_hint = ValueHint::FilePath)]
+    pub save: Option<PathBuf>,
     /// exit with 1 if something differs, and with 2 for an error
     #[arg(long)]
     pub exit_code: bool,

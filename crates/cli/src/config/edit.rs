@@ -1,17 +1,18 @@
 //! `rollcall config edit`. At a terminal, it merges the draft with what somebody else has published meanwhile.
 
 use std::fs;
-use std::io::{self, IsTerminal};
+use std::io;
 use std::path::Path;
 
 use rollcall_api_types::Name;
 use rollcall_configs::draft::{TEXT, kind_of};
 use rollcall_formats::differences::{Choice, KeysError, Merge, Typed};
-use rollcall_formats::line_diff::{self, DiffTag};
-use rollcall_os::child_process::{DEFAULT_EDITOR, run_on_file};
+use rollcall_formats::line_diff;
+
 use rollcall_transfer::import::folder::content::in_style_of;
 
 use super::arguments::{Attributes, Publishing};
+use super::conflict_markers::{has_terminal, keeping, left_marker, marked, new_draft, open_editor};
 use super::publish::{Draft, NO_MD5, publish, refuse_encrypted, saved_content};
 use super::server::{Configuration, Server};
 use super::{keys, lookup};
@@ -19,9 +20,6 @@ use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::naming::selection::short_name;
 use crate::output::{counted, note};
-
-/// The lines before, between and after the two sides of a conflict.
-const MARKERS: [&str; 3] = ["<<<<<<< yours\n", "=======\n", ">>>>>>> theirs\n"];
 
 /// Runs the command.
 pub(super) async fn edit(
@@ -34,30 +32,13 @@ pub(super) async fn edit(
     let now = server.find(&name.clone().into()).await?.unwrap_or_default();
     refuse_encrypted(&now)?;
     let text = now.content.clone().unwrap_or_default();
-    // The name helps editors to choose their colours.
-    let end = Path::new(&name.name)
-        .extension()
-        .unwrap_or_default()
-        .to_string_lossy();
-    let draft = tempfile::Builder::new().suffix(&format!(".{end}")).tempfile();
-    // On Windows, an editor cannot save a file that is open here.
-    let draft = draft.map_err(CommandError::NoDraft)?.into_temp_path();
+    let draft = new_draft(&name.name, &text)?;
     let path = draft.to_path_buf();
-    fs::write(&path, &text).map_err(CommandError::NoDraft)?;
     let has_edits = || fs::read(&path).map_or_else(|_| path.exists(), |saved| saved != text.as_bytes());
     match edit_and_publish(call, server, (name, now), how, &path).await {
         Ok(done) => Ok(done),
         Err(reason) if !has_edits() => Err(reason),
-        Err(reason) => {
-            // Nobody wants to write the text again.
-            let kept = draft
-                .keep()
-                .map_or_else(|error| error.to_string(), |path| path.display().to_string());
-            Err(CommandError::DraftKept {
-                reason: Box::new(reason),
-                draft: kept,
-            })
-        }
+        Err(reason) => Err(keeping(draft, reason)),
     }
 }
 
@@ -89,7 +70,7 @@ async fn edit_and_publish(
             is_dry_run: false,
         };
         let failure = match publish(call, server, name, new).await {
-            Err(failure) if io::stdin().is_terminal() && io::stderr().is_terminal() => failure,
+            Err(failure) if has_terminal() => failure,
             outcome => return outcome,
         };
         let newer = server.find(&name.clone().into()).await.ok().flatten();
@@ -142,34 +123,14 @@ fn merged(kind: &str, texts: [&str; 3]) -> (String, Vec<String>) {
         "resolve {} between the markers",
         counted(mine.n_conflicts, "conflict")
     ));
-    let texts = [mine.text, theirs.text].map(|text| if text.ends_with('\n') { text } else { text + "\n" });
-    let [own, other] = texts
-        .each_ref()
-        .map(|text| Vec::from_iter(text.split_inclusive('\n')));
-    let mut marked = String::new();
-    for run in line_diff::align(&own, &other, None) {
-        let (own, other) = (own[run.old_range()].concat(), other[run.new_range()].concat());
-        match run.tag() {
-            DiffTag::Equal => marked.push_str(&own),
-            _ => marked.extend([MARKERS[0], &own, MARKERS[1], &other, MARKERS[2]]),
-        }
-    }
-    (marked, doubts)
+    (marked([&mine.text, &theirs.text], &|_| true), doubts)
 }
 
 /// Shows what a merged draft changes in the published content, and asks whether to publish it.
 fn confirm(name: &Name, kind: &str, texts: [&str; 2], doubts: &[String]) -> Result<(), CommandError> {
     let refusal = |why: &str| CommandError::Failed(format!("{} is not published: {why}", short_name(name)));
-    let is_marker = |line: &str| {
-        [MARKERS[0], MARKERS[2]]
-            .iter()
-            .any(|it| it.trim_end() == line.trim_end())
-    };
-    if let Some(index) = texts[1].lines().position(is_marker) {
-        return Err(refusal(&format!(
-            "line {} still has the marker of a conflict",
-            index + 1
-        )));
+    if let Some(why) = left_marker(texts[1]) {
+        return Err(refusal(&why));
     }
     let [before, after] = texts.map(|text| Typed { kind, text });
     let diff = line_diff::unified(("published", texts[0]), ("merged", texts[1]));
@@ -184,20 +145,5 @@ fn confirm(name: &Name, kind: &str, texts: [&str; 2], doubts: &[String]) -> Resu
     match answer.trim().to_ascii_lowercase().as_str() {
         "y" | "yes" => Ok(()),
         _ => Err(refusal("you have not agreed")),
-    }
-}
-
-/// Opens the editor that `VISUAL` or `EDITOR` names, with its arguments, and waits for its end.
-fn open_editor(path: &Path) -> io::Result<()> {
-    let editor = ["VISUAL", "EDITOR"]
-        .iter()
-        .find_map(|name| std::env::var(name).ok());
-    let editor = editor
-        .filter(|editor| !editor.trim().is_empty())
-        .unwrap_or_else(|| DEFAULT_EDITOR.into());
-    let status = run_on_file(&editor, path)?;
-    match status.success() {
-        true => Ok(()),
-        false => Err(io::Error::other(format!("{editor} ended with {status}"))),
     }
 }

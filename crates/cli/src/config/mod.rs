@@ -7,6 +7,8 @@
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `keys.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
+//! | `changes.rs`, `take_file/` | lists, saves and undoes change sets; merges a saved one |
+//! | `change_set.rs`, `conflict_markers.rs` | submits a set in the way that the rules ask for; conflicts in an editor |
 //! | `open_rollouts.rs` | warns of a change that ends a rollout |
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
 //! | `secrets.rs`, `reference_check.rs` | `rollcall secrets`; checks the references in a content |
@@ -18,8 +20,11 @@
 pub(crate) mod apply;
 mod apply_arguments;
 pub(crate) mod arguments;
+mod change_set;
+mod changes;
 mod clone;
 mod compare;
+mod conflict_markers;
 mod edit;
 mod export_folder;
 mod folder_names;
@@ -42,6 +47,7 @@ mod rules;
 pub(crate) mod secrets;
 pub(crate) mod server;
 mod shared_arguments;
+pub(crate) mod take_file;
 mod take_keys;
 pub(crate) mod take_over;
 mod versions;
@@ -55,12 +61,13 @@ use rollcall_api_types::{Endpoint, Name as FullName};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_platform::files::new_file::NewFile;
+use rollcall_platform::printable::Printable;
 use rollcall_transfer::import::archive::ExportTail;
 use serde_json::Value;
 
 pub(crate) use self::publish::read_file;
 
-use self::arguments::{ConfigAction, Export, Import, Several};
+use self::arguments::{ConfigAction, Export, History, Import, Several, Undo};
 use self::server::{Name, Server, parameters};
 use self::take_over::FormerServer;
 use crate::connection::author;
@@ -83,13 +90,11 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Watch { of, protocol } => {
             watch::run(call, of.name(call).await?, protocol.transport()).await?
         }
-        ConfigAction::History { of, key: Some(key) } => {
-            keys::history(call, &of.name(call).await?, key).await?.into()
-        }
-        ConfigAction::History { of, key: None } => versions::history(call, server, &of.name(call).await?)
-            .await?
-            .into(),
+        ConfigAction::History(it) => history(call, server, it).await?,
         ConfigAction::Get(it) => versions::get(call, server, it).await?.into(),
+        ConfigAction::Diff(it) if it.change.is_some() || it.since.is_some() => {
+            changes::diff(call, &it).await?
+        }
         ConfigAction::Diff(it) => {
             let name =
                 lookup::checked_name(call, it.data_id.as_deref().unwrap_or_default(), &it.place).await?;
@@ -109,18 +114,16 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
             publish::roll_back(call, &of.name(call).await?, version, why.note).await?
         }
         ConfigAction::Remove { of, why } => publish::remove(call, of.name(call).await?, why.note).await?,
-        ConfigAction::Undo(of) => {
-            let name = of.name(call).await?;
-            let undone = lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?;
-            reference_check::warn_of_published(&call.connection, &name).await;
-            undone
-        }
+        ConfigAction::Undo(it) => undo(call, server, it).await?,
         ConfigAction::Gray(it) => gray::run(call, it).await?,
         ConfigAction::Proposal(it) => proposals::run(call, it).await?,
         ConfigAction::Rule(it) => rules::run(call, it).await?,
         ConfigAction::Rollout(it) => rollout::run(call, it).await?,
         ConfigAction::Clone(it) => clone::run(call, it).await?,
-        ConfigAction::TakeOver(it) => take_keys::run(call, it).await?,
+        ConfigAction::TakeOver(it) => match &it.file {
+            Some(path) => Box::pin(take_file::into_namespace(call, path, &it)).await?,
+            None => take_keys::run(call, it).await?,
+        },
         ConfigAction::Import(it) => import(call, server, it).await?.into(),
         ConfigAction::Export(Export { file, dir, chosen }) => match dir {
             Some(dir) => {
@@ -135,7 +138,40 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
     })
 }
 
-async fn undo(server: &Server, name: &Name) -> Result<Outcome, CommandError> {
+async fn history(call: &Invocation, server: &Server, arguments: History) -> Result<Outcome, CommandError> {
+    let Some(data_id) = &arguments.data_id else {
+        return changes::history(call, &arguments).await;
+    };
+    let name = lookup::checked_name(call, data_id, &arguments.place).await?;
+    Ok(match arguments.key {
+        Some(key) => keys::history(call, &name, key).await?.into(),
+        None => versions::history(call, server, &name).await?.into(),
+    })
+}
+
+async fn undo(call: &Invocation, server: &Server, arguments: Undo) -> Result<Outcome, CommandError> {
+    if let Some(id) = arguments.change {
+        return changes::undo(call, id, &arguments.except).await;
+    }
+    let name = lookup::checked_name(call, &arguments.data_id.unwrap_or_default(), &arguments.place).await?;
+    let undone = match arguments.version {
+        Some(version) => changes::undo_version(call, &name, version).await?,
+        None => {
+            let last = changes::last_of(call, &name).await;
+            let about = last.map(|change| changes::about_undone_file(&change, &name));
+            lookup::with_hint(call, &name, undo_last(server, &name.clone().into(), about).await).await?
+        }
+    };
+    reference_check::warn_of_published(&call.connection, &name).await;
+    Ok(undone)
+}
+
+/// `about` describes the last change of the content.
+async fn undo_last(
+    server: &Server,
+    name: &Name,
+    about: Option<Vec<String>>,
+) -> Result<Outcome, CommandError> {
     let (mut form, user) = (parameters(name).to_vec(), author());
     form.extend(user.as_deref().map(|user| ("srcUser", user)));
     // A caller may have the right to write without that to read.
@@ -149,7 +185,11 @@ async fn undo(server: &Server, name: &Name) -> Result<Outcome, CommandError> {
     let before = md5().await;
     let request = server.own_request(Method::POST, "/rollcall/configurations/undo");
     server.send::<Value>(request.form(&form)).await?;
-    let result = match (before, md5().await) {
+    let after = md5().await;
+    if before != after {
+        about.iter().flatten().for_each(|line| note(Printable(line)));
+    }
+    let result = match (before, after) {
         (Some(None), Some(Some(_))) => ": it is back",
         (Some(Some(_)), Some(None)) => ": it is removed",
         (Some(before), Some(after)) if before != after => ": it has its former content",

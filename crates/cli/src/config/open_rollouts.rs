@@ -27,7 +27,7 @@ impl OpenRollouts {
 
     pub(super) fn warn_of_change(&self, name: &Name) {
         let name = Name::new(namespace_of(&name.namespace), &name.group, &name.name);
-        if let Some(rollout) = self.0.iter().find(|rollout| rollout.name == name) {
+        if let Some(rollout) = self.0.iter().find(|rollout| rollout.file(&name).is_some()) {
             note(format_args!(
                 "warning: {name}: this change ends rollout {} of {} at step {} of {}, and discards its content, which is with {} of {}",
                 rollout.id,

@@ -31,7 +31,12 @@ pub(crate) enum ProposalAction {
     },
     /// Prints the text of a proposal, also of a closed one
     #[command(arg = json(), arg = time_limit())]
-    Get(OneProposal),
+    Get {
+        #[command(flatten)]
+        of: OneProposal,
+        /// which file, if it has several
+        data_id: Option<String>,
+    },
     /// Publishes the proposal of somebody else, or starts its rollout
     #[command(arg = json(), arg = time_limit(), arg = override_rule(), arg = allow())]
     Approve {

@@ -12,8 +12,10 @@ use rollcall_api_types::{Name, U64};
 use rollcall_configs::draft::kind_of;
 use rollcall_formats::differences::Typed;
 use rollcall_formats::{line_diff, syntax};
+use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
+use super::change_set::{further_files, n_files};
 use super::open_rollouts::warn_of_rollout;
 use super::reference_check::warn_of_references;
 use super::rules::{NamespaceNames, plan_text};
@@ -56,10 +58,22 @@ pub(super) fn query_of(proposal: &Proposal) -> ProposalQuery {
     }
 }
 
-/// A proposal with its content.
+/// A proposal with the content of its first file.
 pub(super) async fn read(call: &Invocation, proposal: &Proposal) -> Result<ProposalWithContent, Refusal> {
+    read_file(call, proposal, proposal.name.clone()).await
+}
+
+/// A proposal with the content of one file.
+pub(super) async fn read_file(
+    call: &Invocation,
+    proposal: &Proposal,
+    name: Name,
+) -> Result<ProposalWithContent, Refusal> {
     let lookup = ProposalLookup {
-        proposal: query_of(proposal),
+        proposal: ProposalQuery {
+            name,
+            id: proposal.id,
+        },
         include_closed: proposal.closed.is_some(),
     };
     call.connection.call::<GetProposal>(&lookup, &()).await
@@ -104,8 +118,16 @@ pub(super) async fn list(
         };
         vec![
             cell(proposal.id),
-            cell(&proposal.name),
-            cell(change(proposal)),
+            cell(format!(
+                "{}{}",
+                proposal.name,
+                further_files(proposal.files.len(), proposal.hidden_files)
+            )),
+            cell(if proposal.files.is_empty() {
+                change(proposal)
+            } else {
+                "changes"
+            }),
             cell(state),
             cell(&proposal.author),
             cell(age(proposal.created)),
@@ -131,9 +153,21 @@ fn change(proposal: &Proposal) -> &'static str {
 
 /// Prints what a proposal changes. Returns the last line, which says how to go on.
 pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output, CommandError> {
-    let found = read(call, listed).await?;
+    let mut files = Vec::new();
+    for name in listed.names() {
+        files.push(read_file(call, listed, name).await?);
+    }
+    let Some(found) = files.first() else {
+        return Ok(Output::Text(String::new()));
+    };
     if call.json {
-        return Ok(Output::json(&found));
+        return Ok(match listed.files.is_empty() {
+            true => Output::json(found),
+            false => Output::json(&WithItems {
+                proposal: &found.proposal,
+                items: &files,
+            }),
+        });
     }
     let proposal = &found.proposal;
     let Proposal {
@@ -141,28 +175,100 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         digest,
         details,
         name,
+        author,
         ..
     } = proposal;
-    let content = found.content.as_deref();
-    let (_, present) = lookup::present(&call.connection.latest_available(), name).await?;
+    let n_all = n_files(proposal.files.len(), proposal.hidden_files);
+    let title = match n_all {
+        1 => format!("proposal {id} of {author} {} {name}", change(proposal)),
+        _ => format!(
+            "proposal {id} of {author} changes {n_all} configurations of {} together",
+            name.namespace
+        ),
+    };
+    let plan = found
+        .rollout
+        .as_ref()
+        .or(files.iter().find_map(|file| file.proposal.details.plan.as_ref()));
     let names = NamespaceNames::read(call).await;
-    let fields = [
+    let first = lines_of([
         ("namespace", names.of(&name.namespace).cloned()),
         ("note", details.note.clone()),
+    ]);
+    let own = attributes(proposal).filter(|_| n_all == 1);
+    let last = lines_of([
+        ("rollout", plan.map(plan_text)),
+        ("expires", Some(exact(proposal.expires))),
+    ]);
+    print(Output::plain_lines(
+        [title].into_iter().chain(first).chain(own).chain(last),
+    ))?;
+    for file in &files {
+        if n_all > 1 {
+            let title = format!("{} {}", change(&file.proposal), short_name(&file.proposal.name));
+            print(Output::plain_lines(
+                [String::new(), title]
+                    .into_iter()
+                    .chain(attributes(&file.proposal)),
+            ))?;
+        }
+        show_file(call, file).await?;
+    }
+    if let Some(end) = &proposal.closed {
+        return Ok(outcome(proposal, end));
+    }
+    let outdated = Vec::from_iter(
+        proposal
+            .files
+            .iter()
+            .filter(|it| it.outdated)
+            .map(|it| short_name(&it.name)),
+    );
+    Ok(Output::line(match proposal.hidden_files {
+        Some(n_hidden) => format!("you may not read {n_hidden} of its files, and so cannot approve it"),
+        None if !outdated.is_empty() => format!(
+            "outdated: {} changed since. Its author replaces it by repeating `apply` or `take-over`",
+            outdated.join(", ")
+        ),
+        None if proposal.outdated => format!(
+            "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",
+            arguments_for(name)
+        ),
+        None => format!("to approve: rollcall config proposal approve {id} {digest}"),
+    }))
+}
+
+/// A proposal of several files, with each as a proposal of one has it.
+#[derive(Serialize)]
+struct WithItems<'a> {
+    #[serde(flatten)]
+    proposal: &'a Proposal,
+    items: &'a [ProposalWithContent],
+}
+
+fn print(output: Output) -> Result<(), CommandError> {
+    output.print().map_err(CommandError::Output)
+}
+
+fn lines_of<const N: usize>(fields: [(&'static str, Option<String>); N]) -> impl Iterator<Item = String> {
+    fields
+        .into_iter()
+        .filter_map(|(name, value)| Some(format!("{name}: {}", value?)))
+}
+
+fn attributes(Proposal { details, .. }: &Proposal) -> impl Iterator<Item = String> {
+    lines_of([
         ("type", details.kind.as_ref().map(api_name)),
         ("description", details.description.clone()),
         ("application", details.application.clone()),
         ("tags", details.tags.as_ref().map(|tags| tags.join(","))),
-        (
-            "rollout",
-            found.rollout.as_ref().or(details.plan.as_ref()).map(plan_text),
-        ),
-        ("expires", Some(exact(proposal.expires))),
-    ];
-    let fields = fields
-        .into_iter()
-        .filter_map(|(name, value)| Some(format!("{name}: {}", value?)));
-    let title = format!("proposal {id} of {} {} {name}", proposal.author, change(proposal));
+    ])
+}
+
+/// Prints the keys and the diff of one file, and what its reviewer must know.
+async fn show_file(call: &Invocation, found: &ProposalWithContent) -> Result<(), CommandError> {
+    let (proposal, name, content) = (&found.proposal, &found.proposal.name, found.content.as_deref());
+    let (_, present) = lookup::present(&call.connection.latest_available(), name).await?;
     let published = present.as_ref().map_or("", |present| &present.content);
     let base = match proposal.closed.is_some() && proposal.outdated {
         true => base_of(call, proposal).await,
@@ -173,17 +279,15 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         .map_or(("published", published), |(label, content)| {
             (label.as_str(), content.as_str())
         });
-    let diff = Output::Diff(line_diff::unified(
+    print(Output::plain_lines(
+        changed_keys(found, present.as_ref(), before.1).into_iter(),
+    ))?;
+    print(Output::Diff(line_diff::unified(
         before,
         ("proposed", content.unwrap_or_default()),
-    ));
-    let keys = changed_keys(&found, present.as_ref(), before.1);
-    let head = Output::plain_lines([title].into_iter().chain(fields).chain(keys));
-    for part in [head, diff] {
-        part.print().map_err(CommandError::Output)?;
-    }
-    if let Some(end) = &proposal.closed {
-        return Ok(outcome(proposal, end));
+    )))?;
+    if proposal.closed.is_some() {
+        return Ok(());
     }
     if content == Some(published) {
         note("the proposed content is the published one");
@@ -201,13 +305,7 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
             arguments_for(name)
         ));
     }
-    Ok(Output::line(match proposal.outdated {
-        true => format!(
-            "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",
-            arguments_for(name)
-        ),
-        false => format!("to approve: rollcall config proposal approve {id} {digest}"),
-    }))
+    Ok(())
 }
 
 fn changed_keys(found: &ProposalWithContent, present: Option<&Configuration>, before: &str) -> Vec<String> {
@@ -243,7 +341,14 @@ async fn base_of(call: &Invocation, proposal: &Proposal) -> Option<(String, Stri
 }
 
 /// What an approval has done, as the end of a sentence.
-pub(super) fn effect(name: &Name, approved: &Approved) -> String {
+pub(super) fn effect(proposal: &Proposal, approved: &Approved) -> String {
+    let name = &proposal.name;
+    if let Some(id) = approved.change {
+        return format!(
+            "published change {id}: {} configurations",
+            n_files(proposal.files.len(), proposal.hidden_files)
+        );
+    }
     match (approved.version, approved.rollout) {
         (Some(version), _) => format!("published {} as version {version}", short_name(name)),
         (None, Some(_)) => format!(
@@ -261,7 +366,7 @@ pub(super) fn outcome(proposal: &Proposal, end: &ProposalEnd) -> Output {
     let headline = match end.outcome {
         ProposalOutcome::Approved => format!(
             "{by} has approved proposal {id}, and {}",
-            effect(&proposal.name, &end.approved)
+            effect(proposal, &end.approved)
         ),
         ProposalOutcome::Rejected => format!("{by} has rejected proposal {id}"),
         ProposalOutcome::Withdrawn => format!("{by} has withdrawn proposal {id}"),
@@ -271,8 +376,9 @@ pub(super) fn outcome(proposal: &Proposal, end: &ProposalEnd) -> Output {
         ),
         ProposalOutcome::Expired => format!("proposal {id} has expired"),
     };
-    let is_revisable =
-        !proposal.remove && !matches!(end.outcome, ProposalOutcome::Approved | ProposalOutcome::Replaced);
+    let is_revisable = proposal.files.is_empty()
+        && !proposal.remove
+        && !matches!(end.outcome, ProposalOutcome::Approved | ProposalOutcome::Replaced);
     let revision = format!(
         "to revise: rollcall config proposal get {id} > FILE, edit it, and run `rollcall config proposal open {} FILE`",
         arguments_for(&proposal.name)

@@ -9,6 +9,7 @@ use rollcall_api_types::review::{
 use rollcall_api_types::rollouts::{GetRollout, RolloutState};
 use serde_json::json;
 
+use super::change_set::named;
 use super::lookup;
 use super::open_rollouts::OpenRollouts;
 use super::proposal_arguments::{OneProposal, Open, ProposalAction};
@@ -57,8 +58,25 @@ pub(super) async fn run(call: &Invocation, action: ProposalAction) -> Result<Out
         ProposalAction::List { scope, closed } => return report::list(call, scope, closed).await,
         ProposalAction::Show { of, follow: true } => return report::follow(call, of.find(call).await?).await,
         ProposalAction::Show { of, .. } => report::show(call, &of.find(call).await?).await?,
-        ProposalAction::Get(of) => {
-            let found = report::read(call, &of.find(call).await?).await?;
+        ProposalAction::Get { of, data_id } => {
+            let proposal = of.find(call).await?;
+            let name = match named(
+                data_id.as_slice(),
+                &proposal.names(),
+                &format!("proposal {}", of.id),
+            )?
+            .pop()
+            {
+                Some(name) => name,
+                None if proposal.files.is_empty() => proposal.name.clone(),
+                None => {
+                    return Err(CommandError::Usage(format!(
+                        "proposal {} has several files; name one after its id",
+                        of.id
+                    )));
+                }
+            };
+            let found = report::read_file(call, &proposal, name).await?;
             if found.content.is_none() && !call.json {
                 return Err(CommandError::Failed(format!(
                     "proposal {} is a removal, and has no text",
@@ -78,16 +96,18 @@ pub(super) async fn run(call: &Invocation, action: ProposalAction) -> Result<Out
                 .call::<ApproveProposal>(&query, &ApprovalBody { digest, remark })
                 .await?;
             if done.rollout.is_none() {
-                if found.closed.is_none() {
-                    rollouts.warn_of_change(&query.name);
+                for name in &found.names() {
+                    if found.closed.is_none() {
+                        rollouts.warn_of_change(name);
+                    }
+                    warn_of_published(&call.connection, name).await;
                 }
-                warn_of_published(&call.connection, &query.name).await;
             }
             call.show(&done, |done| {
                 Output::line(format_args!(
                     "approved proposal {}, and {}",
                     of.id,
-                    report::effect(&query.name, done)
+                    report::effect(&found, done)
                 ))
             })
         }
@@ -122,7 +142,7 @@ async fn open(call: &Invocation, arguments: Open) -> Result<Outcome, CommandErro
     let body = ProposalBody {
         content,
         remove: arguments.remove,
-        base_version,
+        base_version: Some(base_version),
         note: arguments.note,
         kind: serde_json::from_value(attributes.r#type.into()).ok(),
         description: attributes.description,
@@ -130,6 +150,7 @@ async fn open(call: &Invocation, arguments: Open) -> Result<Outcome, CommandErro
         tags: attributes.tags.as_deref().map(split_tags),
         plan: wanted_plan(arguments.rollout, arguments.plan.plan()),
         replaces: arguments.replaces,
+        items: None,
     };
     let is_made = match &present {
         Some(present) => base_version.0 > 0 && changes_nothing(&body, present),
@@ -197,13 +218,16 @@ async fn approved_before(
     is_made: bool,
 ) -> Option<Proposal> {
     let all = report::all_of(call, name).await.ok()?;
-    let approved = all.iter().filter_map(|proposal| {
-        let end = proposal
-            .closed
-            .as_ref()
-            .filter(|end| end.outcome == ProposalOutcome::Approved)?;
-        Some((proposal, end))
-    });
+    let approved = all
+        .iter()
+        .filter(|proposal| proposal.files.is_empty())
+        .filter_map(|proposal| {
+            let end = proposal
+                .closed
+                .as_ref()
+                .filter(|end| end.outcome == ProposalOutcome::Approved)?;
+            Some((proposal, end))
+        });
     let (last, end) = approved.max_by_key(|(_, end)| end.time)?;
     let rollout = match end.approved.rollout {
         Some(id) => {

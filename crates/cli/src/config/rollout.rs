@@ -14,7 +14,7 @@ use super::arguments::{RolloutAction, RolloutStart};
 use super::lookup;
 use super::publish::{check_syntax, kind_to_check_after, read_file};
 use super::reference_check::warn_of_references;
-use super::rollout_wording::{headline, outlook, tone};
+use super::rollout_wording::{headline, outlook, title, tone};
 use super::shared_arguments::OneConfiguration;
 use crate::common_flags::Scope;
 use crate::error::CommandError;
@@ -87,8 +87,8 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
     let warning = check_syntax(&name, &kind, &content, refuses)?;
     warn_of_references(&call.connection, &name, &content).await;
     let body = RolloutBody {
-        content,
-        base_version,
+        content: Some(content),
+        base_version: Some(base_version),
         plan: arguments.plan.plan(),
         note: arguments.how.why.note,
         ..RolloutBody::default()
@@ -255,11 +255,16 @@ fn show(call: &Invocation, status: &RolloutStatus) -> Result<Outcome, CommandErr
     );
     let n_shown = progress.addresses.iter().map(|address| address.listeners.max(1));
     let n_more = rollout.chosen.saturating_sub(n_shown.sum());
+    let files = Vec::from_iter(rollout.files.iter().map(|file| match file.md5 {
+        Some(_) => short_name(&file.name),
+        None => format!("{} (removed at the end)", short_name(&file.name)),
+    }));
     let lines = [
         Some(format!(
             "  started {} ago{author}, with the steps {steps} and a wait of {wait}",
             age(rollout.started_at)
         )),
+        (!files.is_empty()).then(|| format!("  files: {}", files.join(", "))),
         progress.time_left.map(|left| {
             format!(
                 "  {} of {} have the content; {left} left",
@@ -319,7 +324,7 @@ async fn list(call: &Invocation, scope: &Scope) -> Result<Outcome, CommandError>
     let row = |rollout: &Rollout| {
         vec![
             cell(&rollout.name.namespace),
-            cell(short_name(&rollout.name)),
+            cell(title(rollout)),
             cell(age(rollout.started_at)),
             maybe(rollout.author.as_ref()),
             Cell::toned(&rollout.summary, tone(rollout)),

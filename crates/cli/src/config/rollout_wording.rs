@@ -6,6 +6,7 @@ use rollcall_api_types::rollouts::{
 };
 use rollcall_platform::printable::Printable;
 
+use super::change_set::further_files;
 use crate::naming::selection::{arguments_for, short_name};
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell};
@@ -172,7 +173,7 @@ pub(super) fn tone(rollout: &Rollout) -> Tone {
 
 /// The state, and what follows from it.
 pub(super) fn headline(rollout: &Rollout) -> Output {
-    let first = format!("{}: {}", short_name(&rollout.name), rollout.summary);
+    let first = format!("{}: {}", title(rollout), rollout.summary);
     let rest = consequences(rollout)
         .into_iter()
         .map(|line| (Tone::Plain, format!("  {line}")));
@@ -182,6 +183,11 @@ pub(super) fn headline(rollout: &Rollout) -> Output {
             .map(|(tone, line)| (tone, Printable(line).to_string()))
             .collect(),
     )
+}
+
+/// Its configuration, and the number of further ones.
+pub(super) fn title(rollout: &Rollout) -> String {
+    short_name(&rollout.name) + &further_files(rollout.files.len(), rollout.hidden_files)
 }
 
 fn consequences(rollout: &Rollout) -> Vec<String> {

@@ -5,7 +5,7 @@ use rollcall_formats::differences::{KeyChange, Typed};
 use rollcall_formats::line_diff;
 use rollcall_transfer::import::folder::content::in_style_of;
 
-use super::arguments::TakeKeys;
+use super::arguments::TakeOver;
 use super::open_rollouts::warn_of_rollout;
 use super::reference_check::wrong_reference;
 use super::{keys, lookup};
@@ -15,9 +15,13 @@ use crate::naming::selection::short_name;
 use crate::output::{Output, note};
 
 /// Runs the command. It prints what changes.
-pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcome, CommandError> {
-    let name = arguments.of.name(call).await?;
-    let other = lookup::counterpart(call, &name, &arguments.from, arguments.from_name.as_deref()).await?;
+pub(super) async fn run(call: &Invocation, arguments: TakeOver) -> Result<Outcome, CommandError> {
+    let (data_id, from) = (
+        arguments.data_id.unwrap_or_default(),
+        arguments.from.unwrap_or_default(),
+    );
+    let name = lookup::checked_name(call, &data_id, &arguments.place).await?;
+    let other = lookup::counterpart(call, &name, &from, arguments.from_name.as_deref()).await?;
     let target = lookup::latest(call, &name).await?;
     let source = lookup::latest(call, &other).await?;
     let refusal = |why: &str| CommandError::Failed(format!("{} is not changed: {why}", short_name(&name)));

@@ -107,8 +107,8 @@ async fn roll_out(call: &Invocation, [data_id, old, new]: [&str; 3]) -> Result<(
     let present = connection.call::<GetConfiguration>(&query, &()).await?;
     if present.content.contains(old) && connection.call::<GetRollout>(&name, &()).await.is_err() {
         let body = RolloutBody {
-            content: present.content.replacen(old, new, 1),
-            base_version: present.revision.version,
+            content: Some(present.content.replacen(old, new, 1)),
+            base_version: Some(present.revision.version),
             plan: RolloutPlan {
                 steps: vec!["1".into()],
                 wait: Some(STEP_INTERVAL),

@@ -137,6 +137,15 @@ pub struct Found {
     pub items: Vec<(ConfigurationKey, Arc<Release>)>,
 }
 
+/// A configuration of which readers may get another text now.
+#[derive(Debug)]
+pub struct Replaced {
+    /// The configuration.
+    pub key: ConfigurationKey,
+    /// Its releases before the change, if a gray release was among them or has come.
+    pub before: Option<Releases>,
+}
+
 type Sorted = BTreeMap<ConfigurationKey, Releases>;
 
 /// All keys of the store. Those of [`reserved`] groups are apart, so that a scan or a count of configurations cannot meet them.
@@ -235,20 +244,26 @@ impl Table {
         self.state.write().anew = Some(All::default());
     }
 
-    /// Takes a change. Returns the configuration if readers may get another text now.
-    pub fn apply_change(&self, change: Change) -> Option<ConfigurationKey> {
+    /// Takes changes in one step, so that no reader finds a part of a set. Returns what each has done.
+    pub fn apply_changes<'a>(&self, changes: impl Iterator<Item = &'a Change>) -> Vec<Option<Replaced>> {
         let mut state = self.state.write();
+        changes.map(|change| self.apply(&mut state, change)).collect()
+    }
+
+    fn apply(&self, state: &mut State, change: &Change) -> Option<Replaced> {
         let (key, which, now) = match change {
             Change::Complete => {
                 state.is_complete = true;
                 return None;
             }
             Change::Rules(rules) => {
-                state.rules = rules.into();
+                state.rules = rules.as_slice().into();
                 return None;
             }
-            Change::Recorded(_) | Change::Marked(..) => return None,
-            Change::Release { key, which, now } => (key, which, now.map(Arc::<Release>::from)),
+            Change::Recorded(_) | Change::Marked(..) | Change::Set(_) => return None,
+            Change::Release { key, which, now } => {
+                (key, which.clone(), now.as_deref().cloned().map(Arc::new))
+            }
         };
         let key = ConfigurationKey::new(&key.namespace, &key.group, &key.data_id);
         if let Some(anew) = &mut state.anew {
@@ -256,6 +271,10 @@ impl Table {
             return None;
         }
         let is_formal = which == ReleaseKey::Formal;
+        let before = match is_formal {
+            true => state.all.gray.get(&key).cloned(),
+            false => Some(state.all.get(&key).cloned().unwrap_or_default()),
+        };
         let former = state.all.set(&key, which, now.clone());
         state.n_bytes += now.as_ref().map_or(0, |now| now.size);
         state.n_bytes -= former.as_ref().map_or(0, |former| former.size);
@@ -271,7 +290,7 @@ impl Table {
                 self.version.fetch_add(1, Ordering::AcqRel);
             }
         }
-        (seen(former.as_ref()) != seen(now.as_ref())).then_some(key)
+        (seen(former.as_ref()) != seen(now.as_ref())).then_some(Replaced { key, before })
     }
 
     /// Ends what [`Table::begin_reload`] has begun. Returns the configurations of which readers may get another text now.

@@ -44,7 +44,7 @@ fn readers_get_the_release_that_is_meant_for_them() {
         (2, Some(beta)),
         (3, Some(Audience::Tag("blue".into()))),
     ] {
-        table.apply_change(change("a", Some(release(id, 0, audience))));
+        table.apply_one(change("a", Some(release(id, 0, audience))));
     }
     let got = |ip: &str, tag| {
         let reader = Reader {
@@ -65,7 +65,7 @@ fn readers_get_the_release_that_is_meant_for_them() {
 #[test]
 fn only_another_text_or_audience_is_a_change_for_readers() {
     let table = Table::default();
-    let take = |now| table.apply_change(change("a", now)).is_some();
+    let take = |now| table.apply_one(change("a", now)).is_some();
     assert!(take(Some(release(1, 1, None))));
     assert!(!take(Some(release(1, 1, None))));
     assert!(take(Some(release(1, 2, None))));
@@ -78,18 +78,15 @@ fn only_another_text_or_audience_is_a_change_for_readers() {
 fn a_table_that_is_told_anew_replaces_the_former_one_at_once() {
     let table = Table::default();
     for (name, id) in [("same", 1), ("gone", 2), ("changed", 3)] {
-        table.apply_change(change(name, Some(release(id, 1, None))));
+        table.apply_one(change(name, Some(release(id, 1, None))));
     }
     table.begin_reload();
+    assert_eq!(table.apply_one(change("same", Some(release(1, 1, None)))), None);
     assert_eq!(
-        table.apply_change(change("same", Some(release(1, 1, None)))),
+        table.apply_one(change("changed", Some(release(3, 2, None)))),
         None
     );
-    assert_eq!(
-        table.apply_change(change("changed", Some(release(3, 2, None)))),
-        None
-    );
-    assert_eq!(table.apply_change(change("new", Some(release(4, 1, None)))), None);
+    assert_eq!(table.apply_one(change("new", Some(release(4, 1, None)))), None);
     assert_eq!(table.len(), 3, "readers see the former table");
     assert!(table.release(&key("gone"), &Reader::default()).is_some());
     assert_eq!(table.complete(), ["changed", "new", "gone"].map(key));
@@ -112,7 +109,7 @@ fn a_search_stays_in_its_namespace_and_keeps_the_order_of_creation() {
             group: "g".into(),
             data_id: name.into(),
         };
-        table.apply_change(Change::Release {
+        table.apply_one(Change::Release {
             key,
             which: ReleaseKey::Formal,
             now: Some(release(id, 1, None)),
@@ -133,7 +130,7 @@ fn a_reserved_group_is_in_no_count_and_no_scan() {
             group: group.into(),
             data_id: "x".into(),
         };
-        table.apply_change(Change::Release {
+        table.apply_one(Change::Release {
             key,
             which: ReleaseKey::Formal,
             now: Some(release(id, 1, None)),
@@ -154,10 +151,10 @@ fn a_reserved_group_is_in_no_count_and_no_scan() {
 #[test]
 fn watches_learn_which_names_have_come_or_gone_except_after_a_reload() {
     let table = Table::default();
-    table.apply_change(change("a", Some(release(1, 1, None))));
-    table.apply_change(change("a", Some(release(1, 2, None))));
-    table.apply_change(change("b", Some(release(2, 1, None))));
-    table.apply_change(change("a", None));
+    table.apply_one(change("a", Some(release(1, 1, None))));
+    table.apply_one(change("a", Some(release(1, 2, None))));
+    table.apply_one(change("b", Some(release(2, 1, None))));
+    table.apply_one(change("a", None));
     assert_eq!(table.version(), 3);
     assert_eq!(table.changed_since(1), Some(vec![key("b"), key("a")]));
     table.begin_reload();
@@ -177,7 +174,7 @@ type Ids = BTreeMap<ConfigurationKey, u64>;
 fn random_table(random: &mut fastrand::Rng) -> (Table, Ids) {
     let (table, mut ids) = (Table::default(), Ids::new());
     let set = |key: &ConfigurationKey, id: Option<u64>| {
-        table.apply_change(Change::Release {
+        table.apply_one(Change::Release {
             key: crate::draft::store_key(key),
             which: ReleaseKey::Formal,
             now: id.map(|id| release(id, 1, None)),
@@ -275,7 +272,7 @@ fn the_index_of_gray_releases_agrees_with_a_plain_scan() {
             1..10 => drop(table.complete()),
             _ => {}
         }
-        table.apply_change(Change::Release {
+        table.apply_one(Change::Release {
             key: crate::draft::store_key(&ConfigurationKey::new(namespace, group, "a")),
             which,
             now: random.bool().then(|| release(version, 1, audience)),
@@ -293,4 +290,10 @@ fn the_index_of_gray_releases_agrees_with_a_plain_scan() {
         n_found += indexed.len();
     }
     assert!(n_found > 0);
+}
+
+impl Table {
+    fn apply_one(&self, change: Change) -> Option<ConfigurationKey> {
+        Some(self.apply_changes([change].iter()).pop()??.key)
+    }
 }

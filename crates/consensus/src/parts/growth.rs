@@ -48,7 +48,9 @@ fn adds_contents(command: &configurations::Command) -> bool {
         Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => {
             publishes(edits.iter().map(|edit| &edit.action))
         }
-        Plain::RuledBatch(edits, ..) => publishes(edits.iter().map(|(edit, _)| &edit.action)),
+        Plain::RuledBatch(edits, ..) | Plain::Together(edits, _) => {
+            publishes(edits.iter().map(|(edit, _)| &edit.action))
+        }
         Plain::Remove(..)
         | Plain::Promote(..)
         | Plain::Complete

@@ -7,6 +7,8 @@
 pub mod baselines;
 pub mod bridge;
 pub mod bridge_marks;
+#[cfg(test)]
+pub(crate) mod change_set_tests;
 pub mod configurations;
 pub mod fallbacks;
 mod growth;
@@ -185,12 +187,25 @@ fn level_of_users(command: &users::Command) -> u8 {
     }
 }
 
+fn level_of_proposals(command: &proposals::Command) -> u8 {
+    use configurations::change_sets::LEVEL as SET_LEVEL;
+    match command {
+        proposals::Command::Open { proposal, .. } if proposal.files.len() > 1 => SET_LEVEL,
+        proposals::Command::Approve(_, effect, _) if effect.edits().len() > 1 => SET_LEVEL,
+        proposals::Command::Approve(_, proposals::Effect::Rollout(_), _) => 6,
+        proposals::Command::Open { .. }
+        | proposals::Command::Dismiss(..)
+        | proposals::Command::Approve(..) => 5,
+    }
+}
+
 // The matches here name each command, so that a new one does not compile until both questions are answered for it.
 impl Command {
     /// The level that every member must know before the command may be written. Levels up to that of the previous release hold
     /// nothing back.
     pub fn level(&self) -> u8 {
         use configurations::Command as Plain;
+        use configurations::change_sets::LEVEL as SET_LEVEL;
         match self {
             Command::Instances(command) => match command {
                 instances::Command::PutIf {
@@ -207,6 +222,7 @@ impl Command {
                 | instances::Command::DeleteIf { .. } => 1,
             },
             Command::Configurations(command) => match command {
+                Plain::Together(..) => SET_LEVEL,
                 _ if command.changes_reserved() => configurations::reserved::LEVEL,
                 Plain::Publish(..) | Plain::Remove(..) | Plain::Promote(..) | Plain::Complete => 1,
                 Plain::Edit(_) => 2,
@@ -226,6 +242,8 @@ impl Command {
                 webhooks::Command::Skip { .. } => 4,
             },
             Command::Rollouts(command) => match command {
+                rollouts::Command::Start(start, _) if start.edits.len() > 1 => SET_LEVEL,
+                rollouts::Command::Forget(rollouts::RowName::Set(_), _) => SET_LEVEL,
                 rollouts::Command::Start(..) => 6,
                 rollouts::Command::Forget(..) => 5,
                 rollouts::Command::Update(update) => match update.effect {
@@ -235,19 +253,15 @@ impl Command {
                     | rollouts::Effect::Withdraw => 5,
                 },
             },
-            Command::Proposals(command) => match command {
-                proposals::Command::Approve(_, proposals::Effect::Rollout(_), _) => 6,
-                proposals::Command::Open { .. }
-                | proposals::Command::Dismiss(..)
-                | proposals::Command::Approve(..) => 5,
-            },
+            Command::Proposals(command) => level_of_proposals(command),
             Command::Bridge(command) => match command {
                 bridge::Command::Set { .. } | bridge::Command::Copy(_) => 5,
                 bridge::Command::Mark(_) | bridge::Command::MarkInstances(_) | bridge::Command::Count(_) => 6,
             },
-            Command::ClosedProposals(
-                proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),
-            ) => 6,
+            Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => {
+                level_of_proposals(command).max(6)
+            }
+            Command::ClosedProposals(proposals::ClosedCommand::Forget(_)) => 6,
             Command::Baselines(baselines::Command::Set { .. }) => 6,
             Command::Baselines(baselines::Command::SetOwned { .. }) => baselines::OWNERS_LEVEL,
             Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_)) => {
@@ -283,7 +297,9 @@ impl Command {
                 Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => {
                     edits.iter().any(|edit| changes(&edit.action))
                 }
-                Plain::RuledBatch(edits, ..) => edits.iter().any(|(edit, _)| changes(&edit.action)),
+                Plain::RuledBatch(edits, ..) | Plain::Together(edits, _) => {
+                    edits.iter().any(|(edit, _)| changes(&edit.action))
+                }
                 Plain::Complete
                 | Plain::SetRule(_)
                 | Plain::SetEnforcingRule(_)

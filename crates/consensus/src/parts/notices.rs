@@ -5,10 +5,11 @@ use std::ops::{ControlFlow, Range};
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use vec1::Vec1;
 
 use crate::parts::configurations::{Author, Key, first_number};
 use crate::parts::table_numbers::NOTICES;
-use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
+use crate::tables::{ReadRows, RowChange, RowsError, SerializeError, Tables, full_key};
 
 /// Number of notices that are kept. It decides what commands do, so it is the same in all versions.
 pub(crate) const MAX_NOTICES: u64 = 10_000;
@@ -36,10 +37,10 @@ pub enum NoticeKind {
 }
 
 /// Something that has happened to a proposal or a rollout. Never has a content.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// The configuration.
-    pub key: Key,
+    /// The configurations.
+    pub keys: Vec1<Key>,
     /// What has happened.
     pub kind: NoticeKind,
     /// The proposal or the rollout.
@@ -54,9 +55,44 @@ pub struct Notice {
     pub details: String,
 }
 
+impl Notice {
+    /// Further files follow the row of one, where 0.8.0 does not look.
+    fn to_row(&self) -> Result<Vec<u8>, SerializeError> {
+        let (first, further) = self.keys.clone().split_off_first();
+        let head = (
+            first,
+            self.kind,
+            self.id,
+            &self.by,
+            self.time,
+            &self.reason,
+            &self.details,
+        );
+        match further.is_empty() {
+            true => postcard::to_vec(&head),
+            false => postcard::to_vec(&(head, further)),
+        }
+    }
+
+    fn from_row(row: &[u8]) -> Option<Self> {
+        let ((first, kind, id, by, time, reason, details), rest) = postcard::take_from_bytes(row).ok()?;
+        let mut keys = Vec1::new(first);
+        keys.extend(postcard::from_bytes::<Vec<Key>>(rest).unwrap_or_default());
+        Some(Notice {
+            keys,
+            kind,
+            id,
+            by,
+            time,
+            reason,
+            details,
+        })
+    }
+}
+
 /// Adds a notice of the present command, and removes the oldest one if there are too many.
-pub(super) fn add(tables: &mut Tables<'_>, notice: Notice) {
-    let Ok(row) = postcard::to_vec(&notice) else {
+pub(super) fn add(tables: &mut Tables<'_>, notice: &Notice) {
+    let Ok(row) = notice.to_row() else {
         return;
     };
     let mut number = first_number(tables.version());
@@ -87,7 +123,7 @@ fn number_in(bytes: &[u8]) -> Option<u64> {
 pub(super) fn read(row: &RowChange) -> Option<(u64, Box<Notice>)> {
     Some((
         number_in(&row.key)?,
-        postcard::from_bytes(row.value.as_deref()?).ok()?,
+        Box::new(Notice::from_row(row.value.as_deref()?)?),
     ))
 }
 
@@ -103,11 +139,7 @@ pub fn last_in(
     let [first, end] = [numbers.start, numbers.end].map(|number| full_key(NOTICES, &number.to_be_bytes()));
     let mut found = Vec::new();
     rows.scan_back(first.as_slice()..end.as_slice(), &mut |key, row| {
-        found.extend(
-            key.get(1..)
-                .and_then(number_in)
-                .zip(postcard::from_bytes(row).ok()),
-        );
+        found.extend(key.get(1..).and_then(number_in).zip(Notice::from_row(row)));
         match found.len() < limit {
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),

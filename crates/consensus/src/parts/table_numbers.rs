@@ -84,6 +84,9 @@ tables! {
     FALLBACKS = 22, Part::Fallbacks, FeedMode::All;
     SITES = 23, Part::Sites, FeedMode::All;
     MIRRORED_INSTANCES = 24, Part::Bridge, FeedMode::Nothing;
+    CHANGE_SETS = 25, Part::History, FeedMode::Changes;
+    ROLLOUTS_OF_SETS = 26, Part::Rollouts, FeedMode::All;
+    OPEN_ROLLOUT_OF = 27, Part::Rollouts, FeedMode::Nothing;
 }
 
 impl Part {

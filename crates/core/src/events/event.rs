@@ -111,6 +111,8 @@ pub struct ConfigurationChange {
     pub before: Option<ConfigurationVersion>,
     /// The release afterwards; `None` for a removal.
     pub after: Option<ConfigurationVersion>,
+    /// The id of its set, if that has several files.
+    pub set: Option<u64>,
 }
 
 /// Names the content of a configuration.

@@ -70,7 +70,8 @@ pub struct TraceCursor {
 
 #[derive(Debug)]
 struct Log {
-    content: TracedContent,
+    /// The files of the rollout, each with the MD5 of its content.
+    contents: Vec<(ConfigurationKey, [u8; 16])>,
     head: TraceCursor,
     /// Apart from the ends, which no flood of reads may push out.
     fetches: VecDeque<Trace>,
@@ -89,18 +90,22 @@ impl Log {
     }
 }
 
-/// The traces of all open rollouts.
+/// The traces of all open rollouts, by their ids.
 #[derive(Debug, Default)]
-pub(super) struct Traces(BTreeMap<ConfigurationKey, Log>);
+pub(super) struct Traces(BTreeMap<u64, Log>);
 
 impl Traces {
     /// Begins or continues to trace these contents, and forgets all others.
     pub(super) fn follow(&mut self, contents: Vec<(ConfigurationKey, TracedContent)>, now: Now) {
         let mut former = std::mem::take(&mut self.0);
-        for (key, content) in contents {
-            let kept = former.remove(&key).filter(|log| log.content == content);
+        let mut rollouts = BTreeMap::<_, Vec<_>>::new();
+        for (key, TracedContent { rollout, md5 }) in contents {
+            rollouts.entry(rollout).or_default().push((key, md5));
+        }
+        for (rollout, contents) in rollouts {
+            let kept = former.remove(&rollout).filter(|log| log.contents == contents);
             let log = kept.unwrap_or_else(|| Log {
-                content,
+                contents,
                 head: TraceCursor {
                     began: now.wall.0,
                     number: 0,
@@ -109,11 +114,11 @@ impl Traces {
                 ends: VecDeque::new(),
                 supposed_moves: VecDeque::new(),
             });
-            self.0.insert(key, log);
+            self.0.insert(rollout, log);
         }
     }
 
-    /// Adds a trace to each rollout whose content the client has. `has` says what it has of a configuration.
+    /// Adds a trace to each rollout of which the client has a content. `has` says what it has of a configuration.
     pub(super) fn add(
         &mut self,
         act: Act,
@@ -122,8 +127,8 @@ impl Traces {
         has: &dyn Fn(&ConfigurationKey) -> Md5,
         now: Now,
     ) {
-        for (key, log) in &mut self.0 {
-            if has(key) != Some(log.content.md5) {
+        for log in self.0.values_mut() {
+            if log.contents.iter().all(|(key, md5)| has(key) != Some(*md5)) {
                 continue;
             }
             let (kept, kind) = match act {
@@ -152,7 +157,7 @@ impl Traces {
 
     /// The traces of a rollout after a cursor, the oldest first, and the next cursor.
     pub(super) fn after(&self, rollout: u64, cursor: TraceCursor) -> Option<(Vec<Trace>, TraceCursor)> {
-        let log = self.log_of(rollout)?;
+        let log = self.0.get(&rollout)?;
         let is_new = |trace: &&Trace| log.is_after(cursor, trace);
         let fetches = log.fetches.iter().rev().take_while(is_new);
         let ends = log.ends.iter().rev().take_while(is_new);
@@ -163,7 +168,7 @@ impl Traces {
 
     /// The supposed moves of a rollout between two cursors, the newest first.
     pub(super) fn supposed_moves(&self, rollout: u64, after: TraceCursor, until: TraceCursor) -> Vec<Trace> {
-        let Some(log) = self.log_of(rollout) else {
+        let Some(log) = self.0.get(&rollout) else {
             return Vec::new();
         };
         let moves = log.supposed_moves.iter().rev();
@@ -172,10 +177,6 @@ impl Traces {
             .take_while(|trace| log.is_after(after, trace))
             .cloned()
             .collect()
-    }
-
-    fn log_of(&self, rollout: u64) -> Option<&Log> {
-        self.0.values().find(|log| log.content.rollout == rollout)
     }
 
     pub(super) fn len(&self) -> usize {

@@ -138,4 +138,10 @@ pub struct RolloutItem {
     pub note: Option<SmolStr>,
     /// Plan, steps and chosen addresses.
     pub state: serde_json::Value,
+    /// The other contents of a set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further: Vec<ConfigurationItem>,
+    /// Group and data id of each configuration that its promotion removes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removals: Vec<(SmolStr, SmolStr)>,
 }

@@ -47,4 +47,34 @@ pub struct ProposalItem {
     /// The content; empty for a removal.
     #[serde(serialize_with = "write_text", deserialize_with = "read_text")]
     pub content: String,
+    /// The other files of a set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further: Vec<ProposedFileItem>,
+}
+
+/// A file of a proposal. Its fields are those of [`ProposalItem`].
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[allow(missing_docs)]
+pub struct ProposedFileItem {
+    pub group: SmolStr,
+    pub data_id: SmolStr,
+    pub base_md5: Option<SmolStr>,
+    pub details: Value,
+    #[serde(serialize_with = "write_text", deserialize_with = "read_text")]
+    pub content: String,
+}
+
+impl ProposalItem {
+    /// All its files.
+    pub fn files(&self) -> Vec<ProposedFileItem> {
+        let first = ProposedFileItem {
+            group: self.group.clone(),
+            data_id: self.data_id.clone(),
+            base_md5: self.base_md5.clone(),
+            details: self.details.clone(),
+            content: self.content.clone(),
+        };
+        [first].into_iter().chain(self.further.iter().cloned()).collect()
+    }
 }

@@ -74,7 +74,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-fn editor<'a>(app: &'a HttpApp, sender: &'a Sender) -> Editor<'a> {
+pub(super) fn editor<'a>(app: &'a HttpApp, sender: &'a Sender) -> Editor<'a> {
     Editor {
         exec: app.exec(),
         configurations: app.configurations(),
@@ -249,6 +249,12 @@ impl From<RequestError> for Failure {
         let refusal = match error {
             RequestError::Api(error) => return error.into(),
             RequestError::Node(error) => return error.into(),
+            RequestError::InFile(name, error) => {
+                let mut failure = Failure::from(*error);
+                failure.error.message = format!("{name}: {}", failure.error.message);
+                failure.error.file = Some(name);
+                return failure;
+            }
             RequestError::Unreadable(ref resource) => {
                 let resource = resource.clone();
                 return Failure::lacking_right(error, ErrorDetail::NeedsRead { resource });

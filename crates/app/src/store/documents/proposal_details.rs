@@ -4,13 +4,13 @@ use rollcall_api_types::configurations::ConfigurationType;
 use rollcall_api_types::review::ProposalDetails;
 use rollcall_configs::draft::table_key;
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::proposals::Proposal;
+use rollcall_consensus::parts::proposals::ProposedFile;
 use serde::{Deserialize, Serialize};
 
 use super::plans::StoredPlan;
 use super::{ANY_LEVEL, Document, decode};
 
-/// The note, the attributes and the plan. The digest of a proposal covers their text.
+/// The note, the attributes and the plan of one file. The digest of a proposal covers their text.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StoredDetails {
@@ -24,10 +24,10 @@ pub(crate) struct StoredDetails {
 }
 
 impl StoredDetails {
-    pub(crate) fn of(id: u64, proposal: &Proposal) -> Result<Self, StoreError> {
-        let key = table_key(&proposal.key);
+    pub(crate) fn of(id: u64, file: &ProposedFile) -> Result<Self, StoreError> {
+        let key = table_key(&file.key);
         decode(
-            &proposal.details,
+            &file.details,
             format_args!("the rollout plan or an attribute in proposal {id} for {key}"),
         )
     }

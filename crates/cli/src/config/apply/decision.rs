@@ -61,6 +61,7 @@ pub(super) struct OpenChange {
     pub content: Option<String>,
     pub is_outdated: bool,
     pub is_own: bool,
+    pub n_files: usize,
 }
 
 /// A rollout whose content only some listeners have.
@@ -68,6 +69,7 @@ pub(super) struct OpenChange {
 pub(super) struct OpenRollout {
     pub id: U64,
     pub content: Option<String>,
+    pub n_files: usize,
 }
 
 /// Ends a change that an earlier run has begun.
@@ -77,6 +79,13 @@ pub(super) enum Ending {
     /// For a proposal of another login.
     Reject(U64),
     Abort(U64),
+}
+
+impl Ending {
+    pub(super) fn id(self) -> U64 {
+        let (Ending::Withdraw(id) | Ending::Reject(id) | Ending::Abort(id)) = self;
+        id
+    }
 }
 
 impl fmt::Display for Ending {
@@ -102,6 +111,8 @@ pub(super) enum Step {
     AwaitRollout(U64),
     /// Nothing, as a removal may be half of a rename whose other half is not in effect.
     AwaitCreations,
+    /// Nothing, as another file of its set is in conflict.
+    AwaitConflicts,
     /// Nothing, unless `--overwrite` is given.
     Conflict(Conflict),
     /// It publishes or removes, in the way that the rules ask for.
@@ -116,6 +127,8 @@ pub(super) enum Conflict {
     Removed,
     Declined,
     Rollout(U64),
+    /// This rollout has the file, but not all changes of the run.
+    RolloutOfPart(U64),
     GrayRelease,
     OtherSource,
 }
@@ -130,6 +143,7 @@ impl fmt::Display for Conflict {
                 f.write_str("the proposal or rollout of this change has ended, and it is not in effect")
             }
             Conflict::Rollout(id) => write!(f, "rollout {id} is under way with another content"),
+            Conflict::RolloutOfPart(id) => write!(f, "rollout {id} is under way with only a part of the set"),
             Conflict::GrayRelease => f.write_str("it has a gray release"),
             Conflict::OtherSource => f.write_str("it belongs to another source"),
         }
@@ -233,7 +247,9 @@ impl Facts {
             Step::Orphan | Step::AwaitCreations if !endings.is_empty() => {
                 settled(self.baseline.before.as_ref())
             }
-            Step::Orphan | Step::AwaitCreations | Step::Conflict(_) => self.baseline.clone(),
+            Step::Orphan | Step::AwaitCreations | Step::AwaitConflicts | Step::Conflict(_) => {
+                self.baseline.clone()
+            }
             Step::AwaitProposal(_) | Step::AwaitRollout(_) => match self.is_own_work() {
                 true => towards_file(&self.published, true),
                 false => towards_file(&self.baseline.before, true),

@@ -1,6 +1,7 @@
 //! Makes the changes of a plan, with the requests of `put`, `remove`, `proposal open` and `rollout start`.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 
 use futures_util::stream::{self, StreamExt};
 use reqwest::StatusCode;
@@ -8,16 +9,14 @@ use rollcall_api_types::configurations::{
     Baseline, BaselinesBody, MAX_BASELINES, NamedBaseline, PublishBody, PublishConfiguration,
     RemoveConfiguration, RemoveQuery, SetBaselines,
 };
-use rollcall_api_types::review::{
-    OpenProposal, ProposalBody, ProposalQuery, RejectProposal, RejectionBody, WithdrawProposal,
-};
-use rollcall_api_types::rollouts::{
-    ControlRollout, RolloutAction, RolloutBody, RolloutControl, StartRollout,
-};
+use rollcall_api_types::review::{ProposalQuery, RejectProposal, RejectionBody, WithdrawProposal};
+use rollcall_api_types::rollouts::{ControlRollout, RolloutAction, RolloutControl};
 use rollcall_api_types::{InNamespace, Name, U64};
 
 use super::decision::{Ending, Step, settled};
-use super::plan::{Item, Route};
+use super::plan::Item;
+use super::together;
+use crate::config::change_set::Route;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::invocation::Invocation;
 use crate::output::note;
@@ -26,8 +25,9 @@ use crate::progress::Progress;
 /// Stores each change as begun. This needs the right to write all of them, so a missing right publishes nothing.
 pub(super) async fn begin(call: &Invocation, items: &[Item]) -> Result<(), Refusal> {
     // These come first, as only the former baseline tells which proposals and rollouts are those of a run.
+    let mut ended = BTreeSet::new();
     for Item { name, endings, .. } in items {
-        for ending in endings {
+        for ending in endings.iter().filter(|ending| ended.insert(ending.id())) {
             end(call, name, *ending).await.map_err(|refusal| Refusal {
                 text: format!("cannot {ending} for {name}: {}", refusal.text),
                 ..refusal
@@ -96,8 +96,51 @@ async fn end(call: &Invocation, name: &Name, ending: Ending) -> Result<(), Refus
 }
 
 /// Makes the changes, gives each item its result, and stores those that are done.
-pub(super) async fn finish(call: &Invocation, items: &mut [Item], why: Option<&str>) -> Result<(), Refusal> {
-    let n_changes = items.iter().filter(|item| item.step == Step::Change).count();
+pub(super) async fn finish(
+    call: &Invocation,
+    items: &mut [Item],
+    why: Option<&str>,
+    is_set: bool,
+) -> Result<(), Refusal> {
+    match items.iter().filter(|item| item.step == Step::Change).count() {
+        2.. if is_set => change_all(call, items, why).await,
+        n_changes => change_each(call, items, why, n_changes).await,
+    }
+    let done = items.iter().filter(|item| matches!(item.result, Some(Ok(_))));
+    let baselines = done.map(|item| {
+        let facts = &item.target.facts;
+        let baseline = match item.route {
+            Route::Direct => settled(facts.file.as_ref()),
+            Route::Proposal | Route::Rollout => Baseline {
+                submitted: true,
+                ..facts.baseline_for(Step::Change, &[])
+            },
+        };
+        owned(item, baseline)
+    });
+    store(call, baselines.collect()).await
+}
+
+async fn change_all(call: &Invocation, items: &mut [Item], why: Option<&str>) {
+    let set = together::set_of(items.iter(), why);
+    let changes = Vec::from_iter(items.iter_mut().filter(|item| item.step == Step::Change));
+    let route = changes.first().map_or(Route::Direct, |item| item.route);
+    let result = set.submit(&call.connection, route, None).await;
+    if let (Ok(id), Route::Direct) = (&result, route) {
+        note(format_args!(
+            "published change {id}: {} configurations",
+            changes.len()
+        ));
+    }
+    for (item, index) in changes.into_iter().zip(0..) {
+        item.result = Some(result.clone().map(|id| match route {
+            Route::Direct => item.target.content.as_ref().map(|_| U64(id.0 + index)),
+            Route::Proposal | Route::Rollout => Some(id),
+        }));
+    }
+}
+
+async fn change_each(call: &Invocation, items: &mut [Item], why: Option<&str>, n_changes: usize) {
     let progress = &RefCell::new(Progress::new("Applied", Some(n_changes as u64)));
     let is_stopped = &Cell::new(false);
     // Removals come last, so that a renamed configuration always exists under one of its names.
@@ -124,19 +167,6 @@ pub(super) async fn finish(call: &Invocation, items: &mut [Item], why: Option<&s
             break;
         }
     }
-    let done = items.iter().filter(|item| matches!(item.result, Some(Ok(_))));
-    let baselines = done.map(|item| {
-        let facts = &item.target.facts;
-        let baseline = match item.route {
-            Route::Direct => settled(facts.file.as_ref()),
-            Route::Proposal | Route::Rollout => Baseline {
-                submitted: true,
-                ..facts.baseline_for(Step::Change, &[])
-            },
-        };
-        owned(item, baseline)
-    });
-    store(call, baselines.collect()).await
 }
 
 /// True when all further requests would fail too.
@@ -149,29 +179,11 @@ fn ends_the_run(refusal: &Refusal) -> bool {
 /// Each request names the version that was compared.
 async fn change(call: &Invocation, item: &Item, note: Option<String>) -> Result<Option<U64>, Refusal> {
     let (connection, name, target) = (&call.connection, &item.name, &item.target);
-    let base_version = target
-        .present
-        .as_ref()
-        .map_or(U64(0), |present| present.revision.version);
+    let base_version = item.base_version();
     Ok(match (item.route, target.content.clone()) {
-        (Route::Proposal, content) => {
-            let body = ProposalBody {
-                remove: content.is_none(),
-                content,
-                base_version,
-                note,
-                ..ProposalBody::default()
-            };
-            Some(connection.call::<OpenProposal>(name, &body).await?.id)
-        }
-        (Route::Rollout, Some(content)) => {
-            let body = RolloutBody {
-                content,
-                base_version,
-                note,
-                ..RolloutBody::default()
-            };
-            Some(connection.call::<StartRollout>(name, &body).await?.id)
+        (Route::Proposal, _) | (Route::Rollout, Some(_)) => {
+            let set = together::set_of([item].into_iter(), note.as_deref());
+            Some(set.submit(connection, item.route, None).await?)
         }
         (Route::Direct, Some(content)) => {
             let body = PublishBody {

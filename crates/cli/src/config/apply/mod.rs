@@ -11,6 +11,7 @@
 //! | `submissions.rs` | reads their proposals and rollouts |
 //! | `decision.rs` | what to do with one configuration; no I/O |
 //! | `plan.rs` | checks each change, and finds the way that the rules ask for |
+//! | `together.rs` | makes the changes one set |
 //! | `risks.rs` | refuses what a run would do by accident |
 //! | `execution.rs` | writes |
 //! | `forget.rs` | gives up baselines |
@@ -25,6 +26,7 @@ mod risks;
 mod scope;
 mod submissions;
 mod survey;
+mod together;
 
 use rollcall_configs::risk::AllowedRisks;
 use rollcall_transfer::import::folder::{Faults, Folder};
@@ -79,6 +81,6 @@ pub(super) async fn run(call: &Invocation, arguments: Apply) -> Result<Outcome, 
     }
     let note = arguments.why.note.as_deref();
     Box::pin(execution::begin(call, &items)).await?;
-    let finished = Box::pin(execution::finish(call, &mut items, note)).await;
+    let finished = Box::pin(execution::finish(call, &mut items, note, arguments.together)).await;
     Ok(report::conclude(call, &items, finished))
 }

@@ -3,7 +3,7 @@
 use futures_util::stream::{self, TryStreamExt};
 use reqwest::StatusCode;
 use rollcall_api_types::configurations::{BaselineOwner, CheckBody, CheckConfiguration};
-use rollcall_api_types::review::GetRequirements;
+
 use rollcall_api_types::{Name, U64};
 use rollcall_configs::draft::kind_of;
 use rollcall_configs::risk::{AllowedRisks, Risk, way_to_insist};
@@ -14,6 +14,8 @@ use rollcall_transfer::import::folder::{Cause, Fault, Faults, check_syntax};
 use super::decision::{Claim, Conflict, Ending, Step, Wishes};
 use super::scope::Scope;
 use super::survey::{Target, Targets};
+use super::together;
+use crate::config::change_set::Route;
 use crate::config::folder_names::chosen;
 use crate::config::publish::kind_to_check_after;
 use crate::config::reference_check::wrong_reference;
@@ -21,14 +23,6 @@ use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::output::note;
-
-/// How a change is made.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Route {
-    Direct,
-    Proposal,
-    Rollout,
-}
 
 /// A configuration with its step.
 #[derive(Debug)]
@@ -47,6 +41,14 @@ pub(super) struct Item {
 }
 
 impl Item {
+    /// The version that was compared.
+    pub(super) fn base_version(&self) -> U64 {
+        self.target
+            .present
+            .as_ref()
+            .map_or(U64(0), |present| present.revision.version)
+    }
+
     pub(super) fn is_creation(&self) -> bool {
         self.target.facts.file.is_some() && self.target.facts.published.is_none()
     }
@@ -102,6 +104,17 @@ pub(super) async fn items(
         }
     };
     let mut items: Vec<_> = targets.into_iter().map(item).collect();
+    match arguments.together {
+        true => together::join(&mut items)?,
+        false => together::check_no_split(&items)?,
+    }
+    check_contents(call, &items).await?;
+    find_routes(call, &mut items, arguments.together).await?;
+    Ok(items)
+}
+
+/// Refuses a run in which any change has a mistake.
+async fn check_contents(call: &Invocation, items: &[Item]) -> Result<(), CommandError> {
     let changes = || items.iter().filter(|item| item.step == Step::Change);
     let mistakes = changes().filter_map(|item| check(item, call.connection.allowed).err());
     Faults::of(mistakes.chain(items.iter().filter_map(emptied)).collect())?;
@@ -116,6 +129,18 @@ pub(super) async fn items(
     if let Some(largest) = changes().max_by_key(|item| item.target.content.as_ref().map(String::len)) {
         check_size(call, largest).await?;
     }
+    Ok(())
+}
+
+/// Gives each change the way that the rules ask for.
+async fn find_routes(call: &Invocation, items: &mut [Item], is_set: bool) -> Result<(), CommandError> {
+    let set = together::set_of(items.iter().filter(|_| is_set), None);
+    if set.items.len() > 1 {
+        let route = set.route(&call.connection).await?;
+        items.iter_mut().for_each(|item| item.route = route);
+        return Ok(());
+    }
+    let overrides_rules = call.connection.override_reason.is_some();
     let ruled = items
         .iter_mut()
         .filter(|item| item.step == Step::Change && !overrides_rules);
@@ -127,7 +152,7 @@ pub(super) async fn items(
             item.step = Step::AwaitCreations;
         }
     }
-    Ok(items)
+    Ok(())
 }
 
 /// The revision to store. A run that names none keeps the newest one of its source.
@@ -217,12 +242,6 @@ async fn check_size(call: &Invocation, Item { name, target, .. }: &Item) -> Resu
 }
 
 async fn find_route(call: &Invocation, item: &mut Item) -> Result<(), CommandError> {
-    let needs = call.connection.call::<GetRequirements>(&item.name, &()).await?;
-    item.route = match (needs.review, needs.rollout.is_some()) {
-        (false, false) => Route::Direct,
-        (false, true) if item.target.content.is_some() => Route::Rollout,
-        // A removal has no steps.
-        _ => Route::Proposal,
-    };
+    item.route = Route::of_file(&call.connection, &item.name, item.target.content.is_none()).await?;
     Ok(())
 }

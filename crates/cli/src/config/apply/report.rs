@@ -11,8 +11,9 @@ use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
 use super::decision::{Claim, Conflict, Ending, Facts, Step};
-use super::plan::{Item, Route};
+use super::plan::Item;
 use crate::config::apply_arguments::Apply;
+use crate::config::change_set::Route;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
@@ -306,6 +307,11 @@ impl<'a> Entry<'a> {
                 Some("a later run removes it, once the new files are in effect".to_owned()),
                 None,
             ),
+            (Step::AwaitConflicts, _) => (
+                Effect::Waiting,
+                Some("another file of the set is in conflict".to_owned()),
+                None,
+            ),
             (Step::Conflict(conflict), _) => (Effect::Conflict, Some(explained(conflict, item)), None),
             (Step::Change, Some(Err(refusal))) => (Effect::Failed, Some(refusal.to_string()), None),
             (Step::Change, Some(Ok(number))) => (effect_of_change(item), None, *number),
@@ -381,7 +387,7 @@ fn explained(conflict: Conflict, item: &Item) -> String {
         }
         None => match (conflict, &item.target.owner.source) {
             (Conflict::OtherSource, Some(source)) => format!("{conflict}: {source}"),
-            (Conflict::Rollout(_), _) => format!(
+            (Conflict::Rollout(_) | Conflict::RolloutOfPart(_), _) => format!(
                 "{conflict}; `rollcall config rollout abort {}` ends it",
                 item.name
             ),

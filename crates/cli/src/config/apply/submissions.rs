@@ -10,6 +10,7 @@ use rollcall_api_types::{ErrorCode, Name};
 use rollcall_transfer::import::folder::content::fingerprint;
 
 use super::decision::{Facts, OpenChange, OpenRollout};
+use crate::config::change_set::n_files;
 use crate::connection::Refusal;
 use crate::invocation::Invocation;
 
@@ -46,8 +47,15 @@ impl Submissions {
 
     /// The configurations that have any.
     pub(super) fn names(&self) -> BTreeSet<&Name> {
-        let proposed = self.proposals.iter().map(|it| &it.name);
-        proposed.chain(self.rollouts.iter().map(|it| &it.name)).collect()
+        let proposed = self
+            .proposals
+            .iter()
+            .flat_map(|it| it.files.iter().map(|file| &file.name).chain([&it.name]));
+        let rolled_out = self
+            .rollouts
+            .iter()
+            .flat_map(|it| it.files.iter().map(|file| &file.name).chain([&it.name]));
+        proposed.chain(rolled_out).collect()
     }
 
     /// Needs all other facts.
@@ -57,16 +65,21 @@ impl Submissions {
         name: &Name,
         facts: &mut Facts,
     ) -> Result<(), Refusal> {
-        let proposals = || self.proposals.iter().filter(|it| it.name == *name);
+        let proposals = || {
+            self.proposals
+                .iter()
+                .filter(|it| it.name == *name || it.files.iter().any(|file| file.name == *name))
+        };
         for proposal in proposals().filter(|it| it.closed.is_none()) {
-            facts.proposals.extend(change_of(call, proposal).await?);
+            facts.proposals.extend(change_of(call, proposal, name).await?);
         }
-        let rollout = self.rollouts.iter().find(|it| it.name == *name);
+        let rollout = self.rollouts.iter().find(|it| it.file(name).is_some());
         if let Some(rollout) = rollout.filter(|it| it.state.is_gray()) {
             facts.gray_releases.retain(Option::is_some);
             facts.rollout = Some(OpenRollout {
                 id: rollout.id,
-                content: Some(content_of(call, rollout).await?),
+                content: content_of(call, rollout, name).await?,
+                n_files: n_files(rollout.files.len(), rollout.hidden_files),
             });
         }
         if !facts.baseline.submitted || facts.published != facts.baseline.before {
@@ -75,7 +88,7 @@ impl Submissions {
         // The newest one with the change of the baseline tells whether that has been in effect.
         let mut attempts = Vec::new();
         for proposal in proposals().rev() {
-            if change_of(call, proposal)
+            if change_of(call, proposal, name)
                 .await?
                 .is_some_and(|it| facts.has_begun(&it.content))
             {
@@ -91,7 +104,7 @@ impl Submissions {
             }
         }
         if let Some(rollout) = rollout
-            && facts.has_begun(&Some(content_of(call, rollout).await?))
+            && facts.has_begun(&content_of(call, rollout, name).await?)
         {
             attempts.push((rollout.started_at, rollout.state == RolloutState::Promoted));
         }
@@ -104,10 +117,14 @@ impl Submissions {
 }
 
 /// `None` if the proposal has just been dropped.
-async fn change_of(call: &Invocation, proposal: &Proposal) -> Result<Option<OpenChange>, Refusal> {
+async fn change_of(
+    call: &Invocation,
+    proposal: &Proposal,
+    name: &Name,
+) -> Result<Option<OpenChange>, Refusal> {
     let query = ProposalLookup {
         proposal: ProposalQuery {
-            name: proposal.name.clone(),
+            name: name.clone(),
             id: proposal.id,
         },
         include_closed: true,
@@ -118,6 +135,7 @@ async fn change_of(call: &Invocation, proposal: &Proposal) -> Result<Option<Open
             content: found.content.as_deref().map(fingerprint),
             is_outdated: proposal.outdated,
             is_own: proposal.may_withdraw,
+            n_files: n_files(proposal.files.len(), proposal.hidden_files),
         })),
         Err(refusal) if refusal.code == Some(ErrorCode::NotFound) => Ok(None),
         Err(refusal) => Err(refusal),
@@ -125,14 +143,11 @@ async fn change_of(call: &Invocation, proposal: &Proposal) -> Result<Option<Open
 }
 
 /// The fingerprint; for a content that is gone its MD5, which is the same unless it has CRLF or a byte order mark.
-async fn content_of(call: &Invocation, rollout: &Rollout) -> Result<String, Refusal> {
-    match call
-        .connection
-        .call::<GetRolloutContent>(&rollout.name, &())
-        .await
-    {
-        Ok(found) if found.id == rollout.id => Ok(fingerprint(&found.content)),
+/// `None` for a removal.
+async fn content_of(call: &Invocation, rollout: &Rollout, name: &Name) -> Result<Option<String>, Refusal> {
+    match call.connection.call::<GetRolloutContent>(name, &()).await {
+        Ok(found) if found.id == rollout.id => Ok(Some(fingerprint(&found.content))),
         Err(refusal) if refusal.code != Some(ErrorCode::NotFound) => Err(refusal),
-        _ => Ok(rollout.md5.clone()),
+        _ => Ok(rollout.file(name).and_then(|file| file.md5)),
     }
 }

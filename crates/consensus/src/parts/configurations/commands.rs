@@ -2,7 +2,7 @@
 
 use super::publish::{complete, holds};
 use super::rules::{self, Exemption, Reach, RuleViolation};
-use super::{Action, Command, Edit, Outcome, ReleaseKey, history, marks};
+use super::{Action, Command, Edit, Outcome, ReleaseKey, change_sets, history, marks};
 use crate::parts::instances;
 use crate::parts::rollouts::{edit_beside, has_gray_release};
 use crate::tables::{ReadRows, RowsError, Tables};
@@ -23,6 +23,7 @@ impl Command {
             Command::RuledBatch(edits, _, instances) => {
                 return Command::RuledBatch(edits, exemption, instances);
             }
+            Command::Together(edits, _) => return Command::Together(edits, exemption),
             Command::Complete
             | Command::SetRule(_)
             | Command::SetEnforcingRule(_)
@@ -44,11 +45,33 @@ impl Command {
             }
             Command::BatchWithInstances(edits, exemption, instances) => {
                 let edits = edits.into_iter().map(|edit| (edit, None));
-                batch(tables, edits.collect(), &exemption, instances)
+                batch(
+                    tables,
+                    edits.collect(),
+                    &exemption,
+                    Companion::Instances(instances),
+                )
             }
             Command::RuledBatch(edits, exemption, instances) => {
                 let edits = edits.into_iter().map(|(edit, reach)| (edit, Some(reach)));
-                batch(tables, edits.collect(), &exemption, instances)
+                batch(
+                    tables,
+                    edits.collect(),
+                    &exemption,
+                    Companion::Instances(instances),
+                )
+            }
+            Command::Together(edits, exemption) => {
+                let (id, edits) = (
+                    tables.version(),
+                    edits.into_iter().map(|(edit, reach)| (edit, Some(reach))),
+                );
+                match batch(tables, edits.collect(), &exemption, Companion::SetRow) {
+                    Outcome::Published { .. } | Outcome::Removed | Outcome::Missing => {
+                        Outcome::Together { id }
+                    }
+                    refusal => refusal,
+                }
             }
             Command::Complete => complete(tables),
             Command::SetRule(rule) | Command::SetEnforcingRule(rule) => rules::set(tables, *rule),
@@ -62,12 +85,18 @@ impl Command {
     }
 }
 
+/// What a batch writes just before its edits.
+enum Companion {
+    Instances(Vec<instances::Command>),
+    SetRow,
+}
+
 /// Applies all edits or none. Returns the outcome of the last one.
 fn batch(
     tables: &mut Tables<'_>,
     mut edits: Vec<(Edit, Option<Reach>)>,
     exemption: &Exemption,
-    instances: Vec<instances::Command>,
+    companion: Companion,
 ) -> Outcome {
     for (wanted, reach) in &mut edits {
         if let Err(violation) = check(tables, wanted, exemption, *reach) {
@@ -75,7 +104,7 @@ fn batch(
         }
     }
     // An edit that comes first of all checks its own conditions.
-    let n_first = usize::from(instances.is_empty());
+    let n_first = usize::from(matches!(&companion, Companion::Instances(all) if all.is_empty()));
     if !edits
         .iter()
         .skip(n_first)
@@ -83,8 +112,13 @@ fn batch(
     {
         return Outcome::Refused;
     }
-    for command in instances {
-        command.apply(tables);
+    match companion {
+        Companion::Instances(all) => {
+            for command in all {
+                command.apply(tables);
+            }
+        }
+        Companion::SetRow => change_sets::record(tables, edits.len()),
     }
     let mut outcome = Outcome::Done;
     for (index, (wanted, _)) in edits.into_iter().enumerate() {

@@ -3,6 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `commands.rs`, [`rules`] | applies commands; which edits need a review or a rollout |
+//! | [`change_sets`] | which versions belong to one set |
 //! | `reverts.rs` | which edits take back the last change |
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
@@ -13,6 +14,7 @@
 //! | `queries.rs` | what the rest of the program reads |
 
 mod annotations;
+pub mod change_sets;
 mod commands;
 pub mod eviction;
 mod history;
@@ -25,16 +27,19 @@ pub mod rules;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 pub use self::annotations::AuthorName;
 pub use self::commands::check_rules;
 pub use self::history::{ChangeKind, Entry, Recorded, first_number, version_of};
-pub(in crate::parts) use self::publish::{edit, releases};
+pub(in crate::parts) use self::publish::{edit, holds, release, releases};
 pub(crate) use self::queries::visit_sizes;
 pub use self::queries::{
-    Text, entries, entry, has_had_any, history_end, md5_after, recorded, recorded_before, recorded_in, text,
+    Text, entries, entry, has_had_any, history_end, md5_after, oldest_entry, recorded, recorded_before,
+    recorded_in, text,
 };
 pub use self::reverts::was_undone;
 use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};
@@ -220,6 +225,18 @@ pub enum Command {
     Evict(Vec<u64>),
     /// Notes which names are missing, or no longer are.
     Mark(Vec<(Key, marks::Mark)>),
+    /// Does a [`Command::RuledBatch`] of several files, and notes that they are one [set](change_sets).
+    Together(Vec<(Edit, Reach)>, Exemption),
+}
+
+impl Command {
+    /// The command for a change set. One of a single file is an ordinary batch.
+    pub fn change_set(edits: Vec<(Edit, Reach)>, exemption: Exemption) -> Self {
+        match edits.len() {
+            0 | 1 => Command::RuledBatch(edits, exemption, Vec::new()),
+            _ => Command::Together(edits, exemption),
+        }
+    }
 }
 
 impl From<Edit> for Command {
@@ -303,6 +320,11 @@ pub enum Outcome {
     Forbidden(Box<RuleViolation>),
     /// Nothing has changed, because a rollout has the only gray release.
     RollingOut,
+    /// All files of a set are changed.
+    Together {
+        /// The id of the set.
+        id: u64,
+    },
 }
 
 /// What readers learn.
@@ -325,6 +347,8 @@ pub enum Change {
     Rules(Vec<Rule>),
     /// A name has this mark now.
     Marked(Key, marks::Mark),
+    /// These versions are one set. Comes before their entries, and never while all data follow anew.
+    Set(Range<u64>),
 }
 
 impl Release {

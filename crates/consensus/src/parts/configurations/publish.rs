@@ -5,7 +5,7 @@ use super::{
     Action, Change, Condition, Edit, Key, Outcome, Publication, RULES, Release, ReleaseKey, hex, text_key,
 };
 use crate::parts::table_numbers::{
-    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
+    CHANGE_SETS, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
 };
 use crate::tables::{RowChange, Tables, encode};
 
@@ -169,6 +169,9 @@ impl Change {
                 _ => super::marks::read(row),
             };
         }
+        if row.table == CHANGE_SETS {
+            return super::change_sets::read(row).map(Change::Set);
+        }
         if row.table == CONFIGURATION_HISTORY {
             let number = u64::from_be_bytes(*row.key.first_chunk()?);
             let recorded = Recorded::read(number, row.value.as_deref()?).ok()?;
@@ -189,7 +192,7 @@ fn put(tables: &mut Tables<'_>, key: &Key, which: &ReleaseKey, release: &Release
     }
 }
 
-pub(super) fn release(tables: &mut Tables<'_>, key: &Key, which: &ReleaseKey) -> Option<Release> {
+pub(in crate::parts) fn release(tables: &mut Tables<'_>, key: &Key, which: &ReleaseKey) -> Option<Release> {
     let row = tables.get(CONFIGURATIONS, &row_key(key, which))?;
     postcard::from_bytes(&row).ok()
 }

@@ -56,6 +56,19 @@ pub fn recorded(rows: &dyn ReadRows, number: u64) -> Result<Option<Recorded>, Ro
     }
 }
 
+/// The first entry of the history.
+///
+/// # Errors
+/// As [`text`].
+pub fn oldest_entry(rows: &dyn ReadRows) -> Result<Option<Entry>, RowsError> {
+    let mut oldest = None;
+    rows.scan(&[CONFIGURATION_HISTORY.0], &mut |_, row| {
+        oldest = Some(postcard::from_bytes(row));
+        ControlFlow::Break(())
+    })?;
+    Ok(oldest.transpose()?)
+}
+
 /// The number after that of the newest entry; 0 for an empty history.
 ///
 /// # Errors

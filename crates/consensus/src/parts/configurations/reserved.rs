@@ -27,7 +27,9 @@ impl Command {
             Command::Batch(edits, _) | Command::BatchWithInstances(edits, ..) => {
                 edits.iter().any(|edit| edit.action.key().is_reserved())
             }
-            Command::RuledBatch(edits, ..) => edits.iter().any(|(edit, _)| edit.action.key().is_reserved()),
+            Command::RuledBatch(edits, ..) | Command::Together(edits, _) => {
+                edits.iter().any(|(edit, _)| edit.action.key().is_reserved())
+            }
             Command::Complete
             | Command::SetRule(_)
             | Command::SetEnforcingRule(_)

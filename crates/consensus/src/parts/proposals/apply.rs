@@ -66,14 +66,16 @@ fn open(
     let own = others
         .values()
         .filter(|other| other.author.user == proposal.author.user);
-    if own.count() >= MAX_PER_AUTHOR || others.len() >= MAX_PROPOSALS {
+    let n_files: usize = others.values().chain([&proposal]).map(|it| it.files.len()).sum();
+    if own.count() >= MAX_PER_AUTHOR || n_files > MAX_PROPOSALS {
         return Some(Outcome::TooMany);
     }
-    let (key, by, time) = (proposal.key.clone(), proposal.author.clone(), proposal.created);
+    let keys = proposal.files.mapped_ref(|file| file.key.clone());
+    let (by, time) = (proposal.author.clone(), proposal.created);
     tables.put(
         PROPOSALS,
         &id.to_be_bytes(),
-        postcard::to_vec(&Proposal { created, ..proposal }).ok()?,
+        Proposal { created, ..proposal }.to_row().ok()?,
     );
     if let Some((former, replaced)) = replaced {
         let remark = Some(format_smolstr!("see proposal {id}"));
@@ -95,8 +97,8 @@ fn open(
         let kind = NoticeKind::ProposalOpened;
         notices::add(
             tables,
-            Notice {
-                key,
+            &Notice {
+                keys,
                 kind,
                 id,
                 by,
@@ -118,17 +120,23 @@ fn approve(
 ) -> Option<Outcome> {
     let proposal = find(tables, closing.id)?;
     exemption.is_approved = closing.by.user != proposal.author.user;
-    let ending = match matches!(effect, Effect::Edit(_)) {
-        true => Ending::Applied(tables.version()),
-        false => Ending::RolledOut(tables.version()),
+    if effect.edits().len() != proposal.files.len() {
+        return Some(Outcome::Conflict);
+    }
+    let first_version = tables.version();
+    let ending = match effect {
+        Effect::Edits(_) => Ending::Applied(first_version),
+        Effect::Rollout(_) => Ending::RolledOut(first_version),
     };
-    let batch = |edit, exemption| match reach {
-        Some(reach) => Plain::RuledBatch(vec![(edit, reach)], exemption, Vec::new()),
-        None => Plain::Batch(vec![edit], exemption),
+    let batch = |edits: Vec<_>, exemption| match reach {
+        Some(reach) => Plain::change_set(edits.into_iter().map(|edit| (edit, reach)).collect(), exemption),
+        None => Plain::Batch(edits, exemption),
     };
     let failure = match effect {
-        Effect::Edit(edit) => match batch(*edit, exemption).apply(tables) {
-            configurations::Outcome::Published { .. } | configurations::Outcome::Removed => None,
+        Effect::Edits(edits) => match batch(edits.into(), exemption).apply(tables) {
+            configurations::Outcome::Published { .. }
+            | configurations::Outcome::Removed
+            | configurations::Outcome::Together { .. } => None,
             configurations::Outcome::Forbidden(violation) => Some(Outcome::Forbidden(violation)),
             _ => Some(Outcome::Conflict),
         },
@@ -138,7 +146,10 @@ fn approve(
             rollouts::Outcome::Conflict => Some(Outcome::Conflict),
         },
     };
-    Some(failure.unwrap_or_else(|| close(tables, proposal, closing, ending, reach.is_some())))
+    Some(failure.unwrap_or_else(|| {
+        close(tables, proposal, closing, ending, reach.is_some());
+        Outcome::Closed(first_version)
+    }))
 }
 
 fn close(
@@ -149,7 +160,7 @@ fn close(
     keeps: bool,
 ) -> Outcome {
     let Closing { id, by, time, remark } = closing.clone();
-    let key = proposal.key.clone();
+    let keys = proposal.files.mapped_ref(|file| file.key.clone());
     let outcome = ending.word();
     // In this order, a reader always finds a kept proposal.
     if keeps {
@@ -167,7 +178,7 @@ fn close(
         tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
     }
     let notice = Notice {
-        key,
+        keys,
         kind: NoticeKind::ProposalClosed,
         id,
         by,
@@ -175,22 +186,23 @@ fn close(
         reason: Some(remark.map_or(outcome.into(), |remark| format_smolstr!("{outcome}: {remark}"))),
         details: format!(r#"{{"outcome":"{outcome}"}}"#),
     };
-    notices::add(tables, notice);
+    notices::add(tables, &notice);
     Outcome::Closed(tables.version())
 }
 
 fn find(tables: &mut Tables<'_>, id: u64) -> Option<Proposal> {
-    postcard::from_bytes(&tables.get(PROPOSALS, &id.to_be_bytes())?).ok()
+    Proposal::from_row(&tables.get(PROPOSALS, &id.to_be_bytes())?).ok()
 }
 
-fn all(tables: &mut Tables<'_>) -> BTreeMap<u64, Proposal> {
+/// The open proposals by their ids.
+pub(in crate::parts) fn all(tables: &mut Tables<'_>) -> BTreeMap<u64, Proposal> {
     let mut found = BTreeMap::new();
     tables.scan(PROPOSALS, &[], |id, row| {
         found.extend(
             id.try_into()
                 .ok()
                 .map(u64::from_be_bytes)
-                .zip(postcard::from_bytes(row).ok()),
+                .zip(Proposal::from_row(row).ok()),
         );
         ControlFlow::Continue(())
     });

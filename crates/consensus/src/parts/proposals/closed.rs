@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Closing, Dismissal, Proposal};
 use crate::parts::configurations::rules::Reach;
 use crate::parts::table_numbers::{CLOSED_PROPOSALS, PROPOSAL_TEXTS};
-use crate::tables::{RowChange, Tables};
+use crate::tables::{DeserializeError, RowChange, SerializeError, Tables};
 
 /// Largest number of closed proposals. It decides what commands do, so it is the same in all versions.
 pub(crate) const MAX_CLOSED: usize = 1_000;
@@ -15,7 +15,7 @@ pub(crate) const MAX_CLOSED: usize = 1_000;
 /// How a proposal has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Ending {
-    /// It was approved, and the write with this number has published or removed the configuration.
+    /// It was approved, and the set with this id has published or removed its files.
     Applied(u64),
     /// It was approved, and has started the rollout with this id.
     RolledOut(u64),
@@ -26,7 +26,7 @@ pub enum Ending {
 }
 
 /// A closed proposal without its text.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClosedProposal {
     /// Who has closed it, when and why.
     pub closing: Closing,
@@ -59,7 +59,32 @@ impl Change {
     pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
         Some(Change {
             id: u64::from_be_bytes(*row.key.first_chunk()?),
-            now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
+            now: row
+                .value
+                .as_deref()
+                .map(ClosedProposal::from_row)
+                .transpose()
+                .ok()?
+                .map(Box::new),
+        })
+    }
+}
+
+impl ClosedProposal {
+    fn to_row(&self) -> Result<Vec<u8>, SerializeError> {
+        Ok([
+            postcard::to_vec(&(&self.closing, self.ending))?,
+            self.proposal.to_row()?,
+        ]
+        .concat())
+    }
+
+    pub(super) fn from_row(row: &[u8]) -> Result<Self, DeserializeError> {
+        let ((closing, ending), rest) = postcard::take_from_bytes(row)?;
+        Ok(ClosedProposal {
+            closing,
+            ending,
+            proposal: Proposal::from_row(rest)?,
         })
     }
 }
@@ -88,7 +113,7 @@ pub(super) fn keep(tables: &mut Tables<'_>, closed: &ClosedProposal) {
     if let Some((_, oldest)) = others.iter().min().filter(|_| others.len() >= MAX_CLOSED) {
         forget(tables, *oldest);
     }
-    if let Ok(row) = postcard::to_vec(closed) {
+    if let Ok(row) = closed.to_row() {
         tables.put(CLOSED_PROPOSALS, &closed.closing.id.to_be_bytes(), row);
     }
 }

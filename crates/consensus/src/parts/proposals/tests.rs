@@ -78,11 +78,16 @@ impl World {
         self.apply(closed::Command::Keep(command, Reach::Nobody).into())
     }
 
+    fn text(&self, id: u64) -> Option<String> {
+        let row = self.rows.get(&[&[11], id.to_be_bytes().as_slice()].concat());
+        row.map(|row| String::from_utf8(row.clone()).unwrap())
+    }
+
     /// The ending and the text of a closed proposal.
     fn closed(&self, id: u64) -> (Option<Ending>, Option<String>) {
         let row = self.rows.get(&[&[15], id.to_be_bytes().as_slice()].concat());
-        let closed = row.map(|row| postcard::from_bytes::<ClosedProposal>(row).unwrap());
-        (closed.map(|closed| closed.ending), text(&self.rows, id).unwrap())
+        let closed = row.map(|row| ClosedProposal::from_row(row).unwrap());
+        (closed.map(|closed| closed.ending), self.text(id))
     }
 }
 
@@ -152,16 +157,20 @@ fn on_base(base: u64, edit: Edit) -> Edit {
 }
 
 fn opening(author: &str, text: &str, replaces: Option<u64>) -> Command {
-    let proposal = Proposal {
+    let file = ProposedFile {
         key: key("a"),
         base: 3,
         base_md5: Some("md5".into()),
+        removes: false,
+        details: "{}".into(),
+        start: 0,
+    };
+    let proposal = Proposal {
+        files: Vec1::new(file),
         author: user(author),
         maker: None,
         created: 7,
         digest: format!("{author} {text}").into(),
-        removes: false,
-        details: "{}".into(),
     };
     Command::Open {
         proposal: Box::new(proposal),
@@ -182,7 +191,7 @@ fn closing(id: u64, by: &str) -> Closing {
 fn approval(id: u64, by: &str) -> Command {
     Command::Approve(
         closing(id, by),
-        Effect::Edit(Box::new(on_base(3, publication("a", "4")))),
+        Effect::Edits(Vec1::new(on_base(3, publication("a", "4")))),
         Exemption::default(),
     )
 }
@@ -339,10 +348,7 @@ fn of_two_proposals_on_one_base_only_one_is_published_and_only_once() {
     assert_eq!(world.run(approval(5, "bob")), Outcome::Closed(8));
     assert_eq!(world.run(approval(5, "bob")), Outcome::Missing);
     assert_eq!(world.run(approval(6, "bob")), Outcome::Conflict);
-    assert_eq!(
-        [5, 6].map(|id| text(&world.rows, id).unwrap()),
-        [None, Some("4".into())]
-    );
+    assert_eq!([5, 6].map(|id| world.text(id)), [None, Some("4".into())]);
     assert_eq!(notices::last_in(&world.rows, 0..u64::MAX, 10).unwrap().len(), 3);
 }
 

@@ -1,40 +1,70 @@
-//! Rollouts: one row for each configuration that has one. Its content is the gray release by addresses, and each command
-//! changes both together. Steps and findings are opaque here, so a new field in them needs no new command.
+//! Rollouts. The content of each file is its gray release by addresses, and each command changes all of them together with the
+//! row. Steps and findings are opaque here, so a new field in them needs no new command.
 
 mod apply;
+pub(in crate::parts) mod forms;
 #[cfg(test)]
 pub(crate) mod tests;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use vec1::Vec1;
 
 pub(in crate::parts) use self::apply::edit_beside;
 use crate::parts::configurations::rules::{Exemption, RuleViolation};
 use crate::parts::configurations::{self, Author, Authorship, ChangeKind, Edit, Key, ReleaseKey, Text};
 use crate::parts::notices::NoticeKind;
-use crate::tables::{ReadRows, RowChange, RowsError, Tables};
+use crate::tables::{ReadRows, RowsError, Tables};
 
-/// The last rollout of a configuration.
+/// A rollout. A configuration keeps the last one that it had alone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rollout {
     /// Number of the write that has started it.
     pub id: u64,
     /// Number of the write that has changed it last.
     pub revision: u64,
-    /// The version of the formal release that it replaces; 0 for a new configuration.
-    pub base: u64,
-    /// MD5 of its content.
-    pub md5: [u8; 16],
+    /// Its files, which are in one namespace. At least one has a content.
+    pub files: Vec1<RolloutFile>,
     /// Who has started it, and so is the author of its publications.
     pub author: Author,
     /// What the author has said.
     pub note: Option<SmolStr>,
-    /// True while it has the gray release.
+    /// True while it has the gray releases.
     pub is_gray: bool,
     /// The ordinary write that has ended it.
     pub interruption: Option<Interruption>,
     /// Plan, steps and chosen addresses, as the writer has encoded them.
     pub state: String,
+}
+
+/// The change of one configuration in a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RolloutFile {
+    /// The configuration.
+    pub key: Key,
+    /// The version of the formal release that it replaces; 0 for a new configuration.
+    pub base: u64,
+    /// MD5 of its content. `None` for a removal, which waits for the promotion.
+    pub md5: Option<[u8; 16]>,
+}
+
+impl Rollout {
+    /// The id of the gray release of this configuration.
+    pub fn release_id(&self, key: &Key) -> Option<u64> {
+        let mut files = (self.id..).zip(&self.files);
+        files
+            .find(|(_, file)| file.key == *key && file.md5.is_some())
+            .map(|(id, _)| id)
+    }
+}
+
+/// Names the row of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RowName {
+    /// That of one configuration.
+    File(Key),
+    /// That of several, by its id.
+    Set(u64),
 }
 
 /// An ordinary write that has ended a rollout.
@@ -62,8 +92,8 @@ pub struct Report {
 /// The start of a rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {
-    /// Publishes the content for the addresses of the first step.
-    pub edit: Edit,
+    /// Each publishes a content for the addresses of the first step, or names a removal.
+    pub edits: Vec1<Edit>,
     /// As [`Rollout::state`].
     pub state: String,
     /// Its notice.
@@ -73,7 +103,7 @@ pub struct Start {
 /// The next state of a rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
-    /// The configuration.
+    /// One of its configurations.
     pub key: Key,
     /// The revision that the rollout must have. So a former leader decides nothing.
     pub revision: u64,
@@ -102,13 +132,14 @@ pub enum Effect {
 
 /// A change of a rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "forms::StoredCommand", into = "forms::StoredCommand")]
 pub enum Command {
-    /// Starts one, if the configuration has no gray release. Without a formal release, the edit must name the base version 0.
+    /// Starts one, if no configuration has a gray release. Without a formal release, the edit must name the base version 0.
     Start(Box<Start>, Exemption),
     /// Changes one.
     Update(Box<Update>),
     /// Removes the one with this revision, unless it has the gray release.
-    Forget(Key, u64),
+    Forget(RowName, u64),
 }
 
 /// What a command has done.
@@ -128,42 +159,42 @@ pub enum Outcome {
 /// A rollout has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// The configuration.
-    pub key: Key,
+    /// Its row.
+    pub name: RowName,
     /// Its new state; `None`: removed.
     pub now: Option<Box<Rollout>>,
 }
 
-impl Change {
-    /// Reads a changed row.
-    pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
-        Some(Change {
-            key: postcard::from_bytes(&row.key).ok()?,
-            now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
-        })
-    }
-}
-
-/// The last rollout of a configuration.
+/// True when the gray release with this id is that of a rollout, as far as the store still knows.
 ///
 /// # Errors
 /// The disk does not answer, or its answer is damaged.
-pub fn last(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError> {
-    Tables::read_only(rows, |tables| apply::find(tables, key))
+pub fn has_made(rows: &dyn ReadRows, key: &Key, id: u64) -> Result<bool, RowsError> {
+    let alone = Tables::read_only(rows, |tables| forms::get(tables, &RowName::File(key.clone())))?;
+    let mut both = alone.into_iter().chain(forms::last_set_until(rows, id)?);
+    Ok(both.any(|rollout| rollout.release_id(key) == Some(id)))
 }
 
-/// The text of the rollout with this id.
+/// True while a rollout has the gray release of a configuration.
 ///
 /// # Errors
-/// As [`last`].
+/// As [`has_made`].
+pub fn is_open(rows: &dyn ReadRows, key: &Key) -> Result<bool, RowsError> {
+    Tables::read_only(rows, |tables| has_gray_release(tables, key))
+}
+
+/// The text of the gray release with this id.
+///
+/// # Errors
+/// As [`has_made`].
 pub fn text(rows: &dyn ReadRows, key: &Key, id: u64) -> Result<Option<Text>, RowsError> {
     release(rows, key, id)?.map_or(Ok(None), |release| configurations::text(rows, release.version))
 }
 
-/// The gray release of the rollout with this id: the present one, or else that of its removal in the history.
+/// The gray release with this id: the present one, or else that of its removal in the history.
 ///
 /// # Errors
-/// As [`last`].
+/// As [`has_made`].
 pub fn release(
     rows: &dyn ReadRows,
     key: &Key,

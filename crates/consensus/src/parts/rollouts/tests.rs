@@ -62,7 +62,7 @@ fn start(base: u64) -> parts::Command {
     let edit = edit(publish(2, Some("a")), base);
     parts::Command::Rollouts(Command::Start(
         Box::new(Start {
-            edit,
+            edits: Vec1::new(edit),
             state: "s".into(),
             report: report(),
         }),
@@ -83,7 +83,7 @@ fn update(revision: u64, effect: Effect) -> parts::Command {
 }
 
 fn forget(revision: u64) -> parts::Command {
-    parts::Command::Rollouts(Command::Forget(key(), revision))
+    parts::Command::Rollouts(Command::Forget(RowName::File(key()), revision))
 }
 
 const CONFLICT: parts::Outcome = parts::Outcome::Rollouts(Outcome::Conflict);

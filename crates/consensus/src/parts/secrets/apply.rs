@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use super::{COUNT, Ciphertext, Command, MAX_VERSIONS, Outcome, Version, VersionId, references};
 use crate::parts::bridge;
 use crate::parts::configurations::{self, Key};
-use crate::parts::proposals::Proposal;
-use crate::parts::table_numbers::{CONFIGURATION_TEXTS, PROPOSAL_TEXTS, PROPOSALS, SECRETS};
+use crate::parts::proposals;
+use crate::parts::table_numbers::{CONFIGURATION_TEXTS, PROPOSAL_TEXTS, SECRETS};
 use crate::tables::Tables;
 
 impl Command {
@@ -137,29 +137,18 @@ fn count(tables: &mut Tables<'_>, change: i64) -> bool {
 
 /// The first release or open proposal of a configuration whose content `picks` accepts.
 fn user(tables: &mut Tables<'_>, key: &Key, picks: &dyn Fn(&[u8]) -> bool) -> Option<Outcome> {
-    let mut users: Vec<_> = configurations::releases(tables, key)
-        .into_iter()
-        .map(|(_, release)| {
-            (
-                CONFIGURATION_TEXTS,
-                release.version,
-                Outcome::UsedByRelease(release.version),
-            )
-        })
-        .collect();
-    tables.scan(PROPOSALS, &[], |id, row| {
-        if let (Ok(id), Ok(proposal)) = (
-            id.try_into().map(u64::from_be_bytes),
-            postcard::from_bytes::<Proposal>(row),
-        ) && proposal.key == *key
-        {
-            users.push((PROPOSAL_TEXTS, id, Outcome::UsedByProposal(id)));
+    for (_, release) in configurations::releases(tables, key) {
+        let content = tables.get(CONFIGURATION_TEXTS, &release.version.to_be_bytes());
+        if content.is_some_and(|content| picks(&content)) {
+            return Some(Outcome::UsedByRelease(release.version));
         }
-        ControlFlow::Continue(())
-    });
-    users.into_iter().find_map(|(table, number, outcome)| {
-        let content = tables.get(table, &number.to_be_bytes())?;
-        picks(&content).then_some(outcome)
+    }
+    let mut open = proposals::all_open(tables);
+    open.retain(|_, proposal| proposal.file(key).is_some());
+    open.into_iter().find_map(|(id, proposal)| {
+        let text = tables.get(PROPOSAL_TEXTS, &id.to_be_bytes())?;
+        let (_, content) = proposal.contents(&text).find(|(file, _)| file.key == *key)?;
+        picks(content).then_some(Outcome::UsedByProposal(id))
     })
 }
 

@@ -36,7 +36,9 @@ fn any_new_content(command: &Command, picks: &mut dyn FnMut(&Key, &[u8]) -> bool
         Command::Configurations(command) => match command {
             Plain::Edit(edit) => in_edit(edit),
             Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => edits.iter().any(in_edit),
-            Plain::RuledBatch(edits, ..) => edits.iter().any(|(edit, _)| in_edit(edit)),
+            Plain::RuledBatch(edits, ..) | Plain::Together(edits, _) => {
+                edits.iter().any(|(edit, _)| in_edit(edit))
+            }
             Plain::Publish(publication, _) => picks(&publication.key, &publication.text),
             Plain::Remove(..)
             | Plain::Promote(..)
@@ -47,11 +49,11 @@ fn any_new_content(command: &Command, picks: &mut dyn FnMut(&Key, &[u8]) -> bool
             | Plain::Evict(_)
             | Plain::Mark(_) => false,
         },
-        Command::Rollouts(rollouts::Command::Start(start, _)) => in_edit(&start.edit),
+        Command::Rollouts(rollouts::Command::Start(start, _)) => start.edits.iter().any(in_edit),
         Command::Bridge(bridge::Command::Copy(edit)) => in_edit(edit),
         Command::Proposals(command)
         | Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => {
-            matches!(command, proposals::Command::Open { proposal, text, .. } if picks(&proposal.key, text))
+            matches!(command, proposals::Command::Open { proposal, text, .. } if proposal.contents(text).any(|(file, content)| picks(&file.key, content)))
         }
         _ => false,
     }

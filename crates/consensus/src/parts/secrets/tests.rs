@@ -71,16 +71,20 @@ fn publication(text: &str) -> configurations::Command {
 }
 
 fn proposal(text: &str) -> proposals::Command {
-    let proposal = proposals::Proposal {
+    let file = proposals::ProposedFile {
         key: key(),
         base: 0,
         base_md5: None,
+        removes: false,
+        details: String::new(),
+        start: 0,
+    };
+    let proposal = proposals::Proposal {
+        files: vec1::Vec1::new(file),
         author: Author::default(),
         maker: None,
         created: 1,
         digest: text.into(),
-        removes: false,
-        details: String::new(),
     };
     proposals::Command::Open {
         proposal: Box::new(proposal),

@@ -1,0 +1,200 @@
+//! Checks a set before it is published, proposed or rolled out.
+
+use std::collections::BTreeSet;
+
+use rollcall_ai::layout::is_own_group;
+use rollcall_api_types::changes::{ChangeItem, MAX_BYTES, MAX_FILES};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
+use rollcall_configs::draft::{is_encrypted, store_key, table_key};
+use rollcall_consensus::parts::configurations::{Edit, Key, change_sets};
+use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_node::Subject;
+use vec1::Vec1;
+
+use crate::configs::Configurations;
+use crate::configs::api_values::{key_of, name_of};
+use crate::configs::edit::Editor;
+use crate::configs::request_error::{RequestError, check_readable};
+use crate::request::sender::Sender;
+use crate::request::value_errors;
+
+/// The configurations of a request, which the sender must be able to read.
+pub(crate) fn readable_keys(
+    sender: &Sender,
+    namespace: &str,
+    items: &[ChangeItem],
+) -> Result<Vec1<ConfigurationKey>, RequestError> {
+    let mut keys = Vec::new();
+    for name in items.iter().map(|item| item.name_in(namespace)) {
+        let key = key_of(&name).map_err(|error| RequestError::from(error).in_file(&name, items.len()))?;
+        check_readable(sender, &key)?;
+        keys.push(key);
+    }
+    check_distinct(Vec::from_iter(keys.iter().map(store_key)).iter())?;
+    let empty = |_| ApiError::invalid("items", "a set has at least one file").because(ErrorDetail::Required);
+    Ok(Vec1::try_from_vec(keys).map_err(empty)?)
+}
+
+/// Refuses too many files, one that stands twice, and those of several namespaces.
+pub(crate) fn check_distinct<'a>(keys: impl Iterator<Item = &'a Key>) -> Result<(), ApiError> {
+    let mut seen = BTreeSet::<&Key>::new();
+    for key in keys {
+        if seen.len() == MAX_FILES {
+            return Err(value_errors::too_many("items", MAX_FILES));
+        }
+        let rule = if seen.first().is_some_and(|first| first.namespace != key.namespace) {
+            "is in another namespace than the others"
+        } else if seen.insert(key) {
+            continue;
+        } else {
+            "stands twice"
+        };
+        return Err(ApiError::invalid(
+            "items",
+            format_args!("{} {rule}", name_of(&table_key(key))),
+        ));
+    }
+    Ok(())
+}
+
+/// The configurations of these edits.
+pub(crate) fn keys_of(edits: &Vec1<Edit>) -> Vec1<ConfigurationKey> {
+    edits.mapped_ref(|edit| table_key(edit.action.key()))
+}
+
+/// Refuses a sender who may not read and write all files. It names only one that the sender may read.
+pub(crate) fn check_writable(sender: &Sender, keys: &[ConfigurationKey]) -> Result<(), RequestError> {
+    if let n_hidden @ 1.. = keys.iter().filter(|key| !sender.may(*key).read).count() {
+        let why = format!(
+            "this needs the permission rw on all {} files, and you may not read {n_hidden} of them",
+            keys.len()
+        );
+        return Err(ApiError::new(ErrorCode::Forbidden, why)
+            .because(ErrorDetail::NeedsAllFiles)
+            .into());
+    }
+    match keys.iter().find(|key| !sender.may(*key).write) {
+        Some(key) => Err(RequestError::Unwritable(Subject::from(key).to_string())),
+        None => Ok(()),
+    }
+}
+
+impl Configurations {
+    /// Refuses a set with files whose present version is not this one, and names them all.
+    pub(crate) async fn check_versions(&self, bases: &[(ConfigurationKey, u64)]) -> Result<(), RequestError> {
+        let changed = || {
+            let version = |key| {
+                self.table
+                    .releases(key)
+                    .formal()
+                    .map_or(0, |formal| formal.version)
+            };
+            let changed = bases.iter().filter(|(key, base)| version(key) != *base);
+            Vec::from_iter(changed.map(|(key, _)| name_of(key).to_string()))
+        };
+        // The author may have read at a member that is ahead of this one.
+        if !changed().is_empty() {
+            self.store.catch_up().await?;
+        }
+        match changed() {
+            names if names.is_empty() => Ok(()),
+            names => {
+                let why = format!(
+                    "nothing is changed: somebody has changed {} meanwhile",
+                    names.join(", ")
+                );
+                Err(ApiError::conflict(why)
+                    .because(ErrorDetail::FilesChanged { names })
+                    .into())
+            }
+        }
+    }
+
+    /// Refuses what can be changed only file by file.
+    pub(super) fn check_fit_for_set(&self, keys: &[ConfigurationKey]) -> Result<(), RequestError> {
+        self.check_no_upstream("a change of several files as one")?;
+        self.store.check_level(change_sets::LEVEL)?;
+        for key in keys {
+            let formal = self.table.releases(key).formal().map(|it| it.attributes.clone());
+            let what = if is_own_group(key.group()) {
+                "belongs to an MCP server or an agent"
+            } else if is_encrypted(key.data_id(), &formal.unwrap_or_default()) {
+                "is encrypted"
+            } else {
+                continue;
+            };
+            let rule = format_args!("{} {what}, and so cannot be part of a set", name_of(key));
+            return Err(ApiError::invalid("items", rule).into());
+        }
+        Ok(())
+    }
+}
+
+impl Editor<'_> {
+    /// Checks each change as its publication or removal would, and returns them without making them.
+    pub(crate) async fn prepare_set(
+        self,
+        namespace: &str,
+        items: Vec<ChangeItem>,
+        note: Option<String>,
+    ) -> Result<Vec1<Edit>, RequestError> {
+        let keys = readable_keys(self.sender, namespace, &items)?;
+        if keys.len() > 1 {
+            self.check_several(&keys, &items).await?;
+        }
+        let mut edits = Vec::new();
+        for (name, item) in keys.iter().map(name_of).zip(items) {
+            let prepared = Box::pin(self.prepare_item(&name, item, note.clone())).await;
+            edits.push(prepared.map_err(|error| error.in_file(&name, keys.len()))?);
+        }
+        Ok(Vec1::try_from_vec(edits).map_err(|_| value_errors::blank("items"))?)
+    }
+
+    async fn check_several(
+        self,
+        keys: &[ConfigurationKey],
+        items: &[ChangeItem],
+    ) -> Result<(), RequestError> {
+        if items
+            .iter()
+            .flat_map(|item| &item.content)
+            .map(String::len)
+            .sum::<usize>()
+            > MAX_BYTES
+        {
+            let detail = ErrorDetail::ByteLength {
+                min: 0,
+                max: MAX_BYTES,
+            };
+            let error = ApiError::new(
+                ErrorCode::TooLarge,
+                "items: the contents of a set have at most 4 MiB",
+            );
+            return Err(error.because(detail).at("items").into());
+        }
+        let bases = keys
+            .iter()
+            .cloned()
+            .zip(items.iter().map(|item| item.base_version.0));
+        self.configurations.check_versions(&Vec::from_iter(bases)).await?;
+        self.configurations.check_fit_for_set(keys)?;
+        if let n_new @ 1.. = items.iter().filter(|item| item.base_version.0 == 0).count() {
+            let n_all = self.configurations.table.n_stored() + n_new;
+            self.exec.node().limits().check(Limit::Configurations, n_all)?;
+        }
+        Ok(())
+    }
+
+    async fn prepare_item(
+        self,
+        name: &Name,
+        item: ChangeItem,
+        note: Option<String>,
+    ) -> Result<Edit, RequestError> {
+        let base_version = item.base_version;
+        match item.into_publication(note.clone())? {
+            Some(body) => self.prepare(name, body).await,
+            None => self.prepare_removal(name, base_version, note).await,
+        }
+    }
+}
