@@ -11,6 +11,7 @@ mod balancers;
 mod bridge;
 mod callers;
 mod capacity;
+mod changes;
 mod cli;
 mod clock_steps;
 mod conditions;

@@ -267,8 +267,12 @@ impl Site {
     }
 
     pub(super) fn listener(&self, first: usize, ip: &str, data_id: &str) -> ConfigurationListener {
+        self.listener_to(first, ip, &[data_id.to_owned()])
+    }
+
+    pub(super) fn listener_to(&self, first: usize, ip: &str, data_ids: &[String]) -> ConfigurationListener {
         let token = Some(self.machine_token.as_str());
-        ConfigurationListener::start_as(self.servers(first), &[data_id.to_owned()], ip, token, secs(1))
+        ConfigurationListener::start_as(self.servers(first), data_ids, ip, token, secs(1))
     }
 }
 

@@ -23,6 +23,7 @@
 //! if they are missing. If anything cannot be installed, the test fails.
 
 mod app;
+mod change_sets;
 mod configurations;
 mod consumer_log;
 mod fallbacks;

@@ -9,15 +9,21 @@ use crate::ecosystem::configurations::{has_settings, publish};
 use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// Starts the application that prints its setting `mode`, at the last byte of an address and a port.
-pub(crate) fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
+pub(crate) fn watched(site: &Site, place: (u8, u16)) -> Result<App> {
+    watched_with(site, place, &[])
+}
+
+/// The same with further arguments.
+pub(super) fn watched_with(site: &Site, (host, port): (u8, u16), more: &[&str]) -> Result<App> {
     let ip = site.ip(host);
-    let args = [
+    let mut args = vec![
         "--spring.config.name=watched".into(),
         format!("--server.address={ip}"),
         format!("--server.port={port}"),
         format!("--spring.cloud.nacos.server-addr={}", site.servers()),
         format!("--spring.cloud.nacos.discovery.ip={ip}"),
     ];
+    args.extend(more.iter().map(ToString::to_string));
     let options = [format!("-Dcom.alibaba.nacos.client.local.ip={ip}")];
     site.start(
         &format!("watched-{host}-{port}"),

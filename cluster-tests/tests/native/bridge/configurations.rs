@@ -222,3 +222,22 @@ async fn prompts_and_skills_stay_as_they_are_while_a_bridge_runs() -> Result<()>
         .with_status(200)?;
     release(&http, "pdf", b"2").await
 }
+
+#[tokio::test]
+async fn a_set_of_several_files_is_refused_and_one_file_passes() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    start(cluster.node(0), &nacos).await?;
+    let api = Api::of(cluster.node(0));
+    let [a, b] = ["a", "b"].map(|name| json!({"name": name, "content": "1", "baseVersion": "0"}));
+    let both = json!({"items": [a, b]});
+    let refusal = api.call(Method::POST, "changes", Some(both)).await?;
+    assert!(
+        refusal
+            .text
+            .contains("several files as one is not possible during a bridge"),
+        "{refusal:?}"
+    );
+    api.post("changes", json!({"items": [a]})).await?;
+    assert_eq!(api.all("configurations").await?.len(), 1);
+    Ok(())
+}

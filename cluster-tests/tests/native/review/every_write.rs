@@ -20,7 +20,8 @@ const OTHER_SUBJECTS: [&str; 6] = ["service", "services", "namespace", "cluster"
 /// The ends of Nacos routes that register an instance, or only confirm something.
 const HARMLESS_PATHS: [&str; 3] = ["/mcp/endpoints", "/skills/publish", "/skills/scope"];
 /// Native calls that a writer of configurations may make, and that publish nothing unreviewed.
-const HARMLESS_CALLS: [&str; 15] = [
+const HARMLESS_CALLS: [&str; 16] = [
+    "POST changes/take-over",
     "PUT configurations/baselines",
     "POST configuration/changed-keys",
     "POST configuration/check",
@@ -111,6 +112,8 @@ struct Planted {
     present: String,
     /// The version of `lone`, which has only a gray release. To withdraw or undo that would remove it.
     lone: String,
+    /// A change of `back` that has gone back to its first content. Rules hold for taking that back.
+    undone: String,
     /// An export of the first version.
     zip: Vec<u8>,
 }
@@ -129,7 +132,19 @@ async fn plant(admin: &Api) -> Result<Planted> {
     let present = version(admin.put(CONFIGURATION, change(admin, "a: 3").await?).await?)?;
     let gray = json!({"content": "x", "baseVersion": "0", "ips": ["10.0.0.1"]});
     let lone = version(admin.put("configuration/gray?name=lone", gray).await?)?;
+    let mut undone = "0".to_owned();
+    for content in ["1", "2", "1"] {
+        undone = version(
+            admin
+                .put(
+                    "configuration?name=back",
+                    json!({"content": content, "baseVersion": undone}),
+                )
+                .await?,
+        )?;
+    }
     Ok(Planted {
+        undone,
         first,
         present,
         lone,
@@ -232,6 +247,7 @@ async fn nacos_routes(node: &Node, planted: &Planted) -> Result<Vec<Result<()>>>
 
 async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>>> {
     let Planted {
+        undone,
         first,
         present,
         lone,
@@ -248,6 +264,13 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
         let request = match call.as_str() {
             "PUT configuration" | "POST rollout" => with("name=c.yaml").json(&change(writer, "a: 4").await?),
             "DELETE ai/resource" | "DELETE ai/artifact" => with("name=old"),
+            "POST changes" => {
+                let items = [("c.yaml", present.as_str()), ("new", "0")]
+                    .map(|(name, base)| json!({"name": name, "content": "a: 4", "baseVersion": base}));
+                with("").json(&json!({"items": items}))
+            }
+
+            "POST change/undo" => with(&format!("id={undone}")).json(&json!({})),
             "DELETE ai/artifact/label" => with("name=old&label=stable"),
             "PUT ai/artifact/label" => with("name=old&label=stable").json(&json!({"version": "0.0.2"})),
             "POST ai/prompt" => with("name=old").json(&json!({"template": "new"})),
@@ -342,7 +365,7 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
     let changes = admin.all("audit?verdict=done").await?;
     for (results, at_least) in [
         (nacos_routes(node, &planted).await?, 41),
-        (native_routes(&writer, &planted).await?, 13),
+        (native_routes(&writer, &planted).await?, 15),
         (request_types(node).await?, 2),
     ] {
         assert!(

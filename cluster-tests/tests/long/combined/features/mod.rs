@@ -2,6 +2,7 @@
 
 mod artifacts;
 mod bridge;
+mod change_sets;
 mod configurations;
 mod consistency;
 mod drain;
@@ -57,6 +58,8 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("the same at own addresses", rollouts::bad, rollouts::APART),
     feature!("the same under a new leader", rollouts::bad_under_new_leader),
     feature!("good rollout", rollouts::good),
+    feature!("proposed set", change_sets::proposed),
+    feature!("rollout of a set", change_sets::rolled_out),
     feature!(
         "subscriber of a prompt",
         artifacts::subscriber,

@@ -150,7 +150,7 @@ pub(super) async fn review(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
         let approve = async |http: &cluster_tests::Http| {
             let http = http.with_token(&reviewer);
             // A restored proposal has a new id, and the same digest.
-            let open = http.get_json("/rollcall/v1/proposals").await?;
+            let open = http.get_json(&format!("/rollcall/v1/proposals?{query}")).await?;
             let id = open["items"][0]["id"].as_str().context("no open proposal")?;
             let request = http.request(
                 Method::POST,
