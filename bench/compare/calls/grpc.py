@@ -80,13 +80,13 @@ class Connection:
         self._stream_window = FIRST_WINDOW
         self._taken = 0
         self._is_open = True
+        self._socket.sendall(
+            b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+            + _frame(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW_SIZE, OUR_WINDOW))
+            + _frame(WINDOW_UPDATE, 0, 0, OUR_WINDOW.to_bytes(4))
+        )
+        # Only now: a server may send its settings at once, and their acknowledgement must not overtake the preface.
         _selector().register(self._socket, selectors.EVENT_READ, self._read)
-        with self._changed:
-            self._socket.sendall(
-                b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-                + _frame(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW_SIZE, OUR_WINDOW))
-                + _frame(WINDOW_UPDATE, 0, 0, OUR_WINDOW.to_bytes(4))
-            )
         self.id = json.loads(self.request("ServerCheckRequest", {}, opens=PUSH_STREAM))["connectionId"]
         labels = {"source": "sdk", "module": "naming", "AppName": application}
         with self._changed:
