@@ -78,7 +78,7 @@ class Installation:
         """The instances, subscriptions and listeners stay until the end. Another server may lack the optional parts."""
         with contextlib.ExitStack() as stack:
             stack.callback(client.close)
-            digests = self._publish(client.port)
+            digests = self._publish(client)
             for name in dict.fromkeys(NAMESPACES):
                 with _optional(client):
                     _post(client, f"/v1/console/namespaces customNamespaceId={name} namespaceName={name} namespaceDesc=bench")
@@ -97,7 +97,7 @@ class Installation:
                     client.run(call)
             yield
 
-    def _publish(self, port: int) -> list[str]:
+    def _publish(self, client: Client) -> list[str]:
         """The MD5 of each configuration. One of twenty has a history."""
 
         def publish(number: int) -> str:
@@ -113,7 +113,8 @@ class Installation:
                 return bool(publish(1))
             return False
 
-        with _connection(port) as connection, ThreadPoolExecutor(8) as threads:
+        # Nacos with Derby runs into lock time-outs when publications with tags overlap.
+        with _connection(client.port) as connection, ThreadPoolExecutor(8 if client.program else 1) as threads:
             # A server may list instances before it has elected itself leader.
             wait_until(is_writable, 30, 0.2)
             return list(threads.map(publish, range(self.count(N_CONFIGURATIONS))))
