@@ -4,7 +4,7 @@ import contextlib
 import http.client
 import json
 import re
-import select
+import selectors
 import subprocess
 import time
 import urllib.parse
@@ -142,7 +142,9 @@ class Client:
         context = "" if path.startswith(("/rollcall/", "/v3/console/server/state")) else "/nacos"
         self._http.request(method, f"{context}{path}?{query}".removesuffix("?"), body, headers)
         if "&" in words:
-            is_answered = select.select([self._http.sock], [], [], PARKED_SECONDS)[0]
+            with selectors.DefaultSelector() as selector:
+                selector.register(self._http.sock, selectors.EVENT_READ)
+                is_answered = selector.select(PARKED_SECONDS)
             self._http.close()
             if is_answered:
                 raise CallError("the request was not parked")
