@@ -8,7 +8,8 @@ use smol_str::SmolStr;
 use crate::action::CorrelationId;
 use crate::clients::connection::{Connection, MOVE_WINDOW};
 use crate::configurations::Configurations;
-use crate::configurations::state::{ListenerKey, State};
+use crate::configurations::listener_set::ListenerKey;
+use crate::configurations::state::State;
 use crate::configurations::traces::{Act, Trace, TraceCursor, TracedContent};
 use crate::request::ConnectionId;
 

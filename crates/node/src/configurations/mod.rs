@@ -7,6 +7,7 @@
 
 mod endings;
 mod listener;
+mod listener_set;
 mod polls;
 mod progress;
 mod state;
@@ -29,9 +30,10 @@ use crate::clients::connections::Connections;
 use crate::component::Component;
 use crate::configurations::listener::{ByKey, Listener, Message};
 pub use crate::configurations::listener::{Heard, Md5};
+use crate::configurations::listener_set::ListenerKey;
 pub use crate::configurations::polls::{ListeningClient, POLL_SERIES_GAP};
 pub use crate::configurations::progress::{ListenerProgress, PollAges};
-use crate::configurations::state::{ListenerKey, State};
+use crate::configurations::state::State;
 pub use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};
 use crate::context::NodeContext;
 use crate::error::NodeError;
@@ -200,7 +202,7 @@ impl Configurations {
     /// The same for the listeners that `picks` accepts.
     pub fn changed_for(&self, key: &ConfigurationKey, picks: ClientFilter<'_>, turn: &mut Turn<'_>) {
         let mut state = self.state.lock();
-        let mut listeners = state.by_key.get(key).cloned().unwrap_or_default();
+        let mut listeners = Vec::from_iter(state.listeners_to(key));
         if let Some(picks) = picks {
             listeners.retain(|listener_key| match listener_key {
                 ListenerKey::Connection(id) => {
@@ -247,10 +249,10 @@ impl Configurations {
     /// The clients of this member that listen to a configuration.
     pub fn listeners_to(&self, key: &ConfigurationKey) -> Vec<ListenerStatus> {
         let state = self.state.lock();
-        let listeners = state.by_key.get(key).into_iter().flatten();
-        listeners
+        state
+            .listeners_to(key)
             .filter_map(|listener_key| {
-                let (ip, heard) = self.heard(&state, *listener_key)?;
+                let (ip, heard) = self.heard(&state, listener_key)?;
                 let md5 = heard.get(key)?.md5;
                 let key = key.clone();
                 Some(ListenerStatus { ip, key, md5 })
@@ -261,26 +263,20 @@ impl Configurations {
     /// What each connection and each waiting poll that listens to a configuration has of it.
     pub fn progress(&self, key: &ConfigurationKey, now: Now) -> Vec<ListenerProgress> {
         let state = self.state.lock();
-        let of = |listener_key: &ListenerKey| match listener_key {
+        let of = |listener_key| match listener_key {
             ListenerKey::Connection(id) => {
-                let connection = self.connections.get(*id)?;
-                ListenerProgress::of_connection(&connection, state.connections.get(id)?, key, now.mono)
+                let connection = self.connections.get(id)?;
+                ListenerProgress::of_connection(&connection, state.connections.get(&id)?, key, now.mono)
             }
             ListenerKey::Poll(correlation_id) => ListenerProgress::of_poll(
-                *correlation_id,
+                correlation_id,
                 None,
-                state.polls.get(correlation_id)?,
+                state.polls.get(&correlation_id)?,
                 key,
                 now.mono,
             ),
         };
-        state
-            .by_key
-            .get(key)
-            .into_iter()
-            .flatten()
-            .filter_map(of)
-            .collect()
+        state.listeners_to(key).filter_map(of).collect()
     }
 
     /// The same for the polls that were answered in the last minute, and whose clients have not polled here since.

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use foldhash::fast::FixedState;
+use hashbrown::hash_map::EntryRef;
 use rollcall_core::{ConfigurationKey, Millis};
 
 use crate::action::CorrelationId;
 use crate::configurations::listener::{ByKey, Listener};
+use crate::configurations::listener_set::{ListenerKey, ListenerSet};
 use crate::configurations::polls::{AnsweredPolls, Poll};
 use crate::configurations::traces::Traces;
 use crate::request::ConnectionId;
@@ -16,7 +18,7 @@ pub(super) struct State {
     pub(super) connections: BTreeMap<ConnectionId, Listener>,
     pub(super) polls: BTreeMap<CorrelationId, Poll>,
     pub(super) answered: AnsweredPolls,
-    pub(super) by_key: ByKey<BTreeSet<ListenerKey>>,
+    pub(super) by_key: ByKey<ListenerSet>,
     /// Times at which messages must be repeated, at most one for each connection.
     pub(super) due: BTreeSet<(Millis, ConnectionId)>,
     /// Changes of which a client is not told, because the client may not read the configuration now.
@@ -24,12 +26,6 @@ pub(super) struct State {
     /// The version of the rights with which `withheld` was last checked.
     pub(super) rights_version: u64,
     pub(super) traces: Traces,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ListenerKey {
-    Connection(ConnectionId),
-    Poll(CorrelationId),
 }
 
 impl State {
@@ -40,6 +36,10 @@ impl State {
         }
     }
 
+    pub(super) fn listeners_to(&self, key: &ConfigurationKey) -> impl Iterator<Item = ListenerKey> {
+        self.by_key.get(key).into_iter().flat_map(ListenerSet::iter)
+    }
+
     pub(super) fn forget(&mut self, key: &ConfigurationKey, listener_key: ListenerKey) {
         if let ListenerKey::Connection(id) = listener_key
             && let Some(keys) = self.withheld.get_mut(&id)
@@ -48,10 +48,10 @@ impl State {
         {
             self.withheld.remove(&id);
         }
-        if let Some(listeners) = self.by_key.get_mut(key) {
-            listeners.remove(&listener_key);
-            if listeners.is_empty() {
-                self.by_key.remove(key);
+        if let EntryRef::Occupied(mut listeners) = self.by_key.entry_ref(key) {
+            listeners.get_mut().remove(listener_key);
+            if listeners.get().is_empty() {
+                listeners.remove();
             }
         }
     }
