@@ -59,7 +59,7 @@ impl Listener<'_> {
     pub fn differs(self, key: &ConfigurationKey, said: Option<&str>) -> bool {
         let configurations = self.app.configurations();
         match configurations.table().release(key, self.reader) {
-            Some(release) => said != Some(&release.md5_text()) && !self.is_withheld(key),
+            Some(release) => !said.is_some_and(|said| spells(said, release.md5)) && !self.is_withheld(key),
             // A content that is only on the former server, or only at the clients, has not changed.
             None => said != Some("") && configurations.check_not_awaited(key).is_ok(),
         }
@@ -71,6 +71,15 @@ impl Listener<'_> {
             .rights()
             .receives_secrets(self.identity, key, exec.now())
     }
+}
+
+/// Whether a text is the MD5 as responses write it. A listener asks this for thousands of keys, so it allocates nothing.
+fn spells(text: &str, md5: [u8; 16]) -> bool {
+    let digit = |value: u8| value + if value < 10 { b'0' } else { b'a' - 10 };
+    text.as_bytes()
+        == md5
+            .map(|byte| [digit(byte >> 4), digit(byte & 15)])
+            .as_flattened()
 }
 
 /// The MD5 of what a client gets of a release; `None` if it gets nothing.
@@ -89,6 +98,25 @@ impl Configurations {
         match !self.vault().is_in_use() || is_stored() {
             true => md5,
             false => UNKNOWN_MD5,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rollcall_consensus::parts::configurations::hex;
+
+    use super::*;
+
+    #[test]
+    fn only_its_own_text_spells_an_md5() {
+        for byte in 0..=u8::MAX {
+            let md5 = [byte; 16];
+            assert!(spells(&hex(&md5), md5));
+            assert!(!spells(&hex(&md5), [byte ^ 1; 16]));
+        }
+        for text in ["", "ab", &"AB".repeat(16), &"ab".repeat(17)] {
+            assert!(!spells(text, [0xab; 16]), "{text}");
         }
     }
 }

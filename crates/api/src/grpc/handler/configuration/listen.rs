@@ -157,8 +157,18 @@ impl ListenContext<'_> {
 
 /// Reads an MD5 in hexadecimal digits.
 pub(crate) fn read_md5(text: &str) -> Md5 {
-    let digits = (text.len() == 32).then(|| u128::from_str_radix(text, 16).ok());
-    digits.flatten().map(u128::to_be_bytes)
+    // The digits are random, so a branch for each would often be mispredicted.
+    let is_hex = |digits: &[u8]| {
+        digits
+            .iter()
+            .fold(true, |all, digit| all & digit.is_ascii_hexdigit())
+    };
+    let value = |digit: u8| (digit & 15) + 9 * (digit >> 6);
+    let (pairs, []) = text.as_bytes().as_chunks::<2>() else {
+        return None;
+    };
+    let pairs = <[[u8; 2]; 16]>::try_from(pairs).ok()?;
+    is_hex(pairs.as_flattened()).then(|| pairs.map(|[high, low]| value(high) << 4 | value(low)))
 }
 
 /// Names the changed configurations, each with its namespace as the client writes it.
@@ -179,4 +189,21 @@ fn answer(changed: &[(ConfigurationKey, Heard)]) -> Document {
     });
     out.extend_from_slice(OK_TAIL);
     out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_md5_is_read_from_32_digits_in_either_case() {
+        for byte in 0..=u8::MAX {
+            let md5: [u8; 16] = std::array::from_fn(|at| byte.wrapping_add(at as u8));
+            assert_eq!(read_md5(&hex(&md5)), Some(md5));
+            assert_eq!(read_md5(&hex(&md5).to_uppercase()), Some(md5));
+        }
+        for end in ["", "0", "000", "0000", "0g", "/0", "é"] {
+            assert_eq!(read_md5(&("0".repeat(30) + end)), None, "{end}");
+        }
+    }
 }
