@@ -20,6 +20,7 @@ pub mod search;
 pub mod text;
 pub mod transfer;
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -365,10 +366,12 @@ fn object(fields: &[(&str, &str)]) -> String {
 }
 
 /// Parameters that say that a missing one is an argument, as reads do.
-fn as_read(params: &Params) -> Params {
+fn as_read(params: &Params) -> Cow<'_, Params> {
     match params.api() {
-        Api::V2 => params.clone().of(Api::V2, MissingText::Argument),
-        _ => params.clone(),
+        Api::V2 if params.missing_text() != MissingText::Argument => {
+            Cow::Owned(params.clone().of(Api::V2, MissingText::Argument))
+        }
+        _ => Cow::Borrowed(params),
     }
 }
 

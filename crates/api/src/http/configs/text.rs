@@ -65,6 +65,8 @@ const KIND: HeaderName = HeaderName::from_static("config-type");
 const ENCRYPTED_KEY: HeaderName = HeaderName::from_static("encrypted-data-key");
 const IS_BETA: HeaderName = HeaderName::from_static("isbeta");
 const TAG: HeaderName = HeaderName::from_static("tag");
+/// Room for the headers of a content, and for those that each response gets.
+const N_HEADERS: usize = 12;
 const TEXT_PLAIN: HeaderValue = HeaderValue::from_static("text/plain;charset=UTF-8");
 const JSON: HeaderValue = HeaderValue::from_static("application/json;charset=UTF-8");
 
@@ -106,6 +108,7 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         }
     };
     let headers = response.headers_mut();
+    headers.reserve(N_HEADERS);
     headers.insert(CONTENT_TYPE, content_type);
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache,no-store"));
     let mut set = |name, value: &str| {
