@@ -83,9 +83,16 @@ pub(crate) async fn services(
     let namespace = params.namespace().to_owned();
     let leaves_out_empty = params.choice(no_empty, false)?;
     let (scope, address) = (params.sender().scope.clone(), address.map(str::to_owned));
-    let takes_all =
-        name.is_any() && group.is_any() && address.is_none() && matches!(scope, Scope::Everything);
+    let is_by_text =
+        name.is_plain() && group.is_plain() && address.is_none() && matches!(scope, Scope::Everything);
+    let takes_all = is_by_text && name.is_any() && group.is_any();
     let start = no.saturating_sub(1).saturating_mul(size);
+    let node: &Node = app.exec().node();
+    let (n_services, _) = node
+        .registry()
+        .catalog()
+        .namespace_page(&namespace, false, (0, 0));
+    let is_quick = (is_by_text && n_services <= FEW) || (takes_all && start.saturating_add(size) <= FEW);
     let find = move |node: &Node| {
         let registry = node.registry();
         let view = |key: &ServiceKey| registry.service(key).map(|service| service.view());
@@ -104,8 +111,7 @@ pub(crate) async fn services(
         let page = paging::slice(&keys, no, size).iter().filter_map(view);
         (keys.len(), page.collect::<Vec<_>>())
     };
-    if takes_all && start.saturating_add(size) <= FEW {
-        let node: &Node = app.exec().node();
+    if is_quick {
         return Ok(find(node));
     }
     Ok(app.application().scans().run(find).await)

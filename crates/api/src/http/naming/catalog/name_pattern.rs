@@ -49,6 +49,11 @@ impl NamePattern {
         matches!(self, NamePattern::Part(part) if part.is_empty())
     }
 
+    /// True for a text without operators, which no name makes slow.
+    pub(super) fn is_plain(&self) -> bool {
+        matches!(self, NamePattern::Part(_))
+    }
+
     pub(super) fn matches(&self, name: &str) -> bool {
         match self {
             NamePattern::Part(part) => name.contains(part.as_str()),
