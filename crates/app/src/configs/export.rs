@@ -88,7 +88,9 @@ fn stream(
 
 fn write(rows: &dyn ReadRows, chosen: &Chosen, form: ExportForm, pieces: Pieces) -> Result<(), RowsError> {
     let mut file = ZipWriter::new_stream(pieces);
-    let (options, is_old) = (SimpleFileOptions::default(), form == ExportForm::Nacos1);
+    // The default level needs two to four times the CPU time, for a file that is a tenth smaller.
+    let options = SimpleFileOptions::default().compression_level(Some(1));
+    let is_old = form == ExportForm::Nacos1;
     for (key, release) in chosen {
         file.start_file(path_of(key.group(), key.data_id(), !is_old), options)?;
         let text =
