@@ -133,6 +133,73 @@ async fn a_session_counts_at_every_node_but_only_on_the_native_api_and_with_the_
     Ok(())
 }
 
+/// Waits until the node serves each of the pages, and then checks that it refuses the ended one.
+async fn only_ended_is_refused(node: &Node, ended: &Page, others: &[Page]) {
+    eventually("exactly one session has ended", SOON, || async {
+        for page in others {
+            ensure!(page.caller(node).await?.is_object(), "another session has ended");
+        }
+        let (status, _) = ended.send(node, Method::GET, "namespaces", json!({})).await?;
+        ensure!(status == 401, "the ended session gets {status}");
+        Ok(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn signing_out_ends_one_session_at_once_at_all_nodes_and_no_token() -> Result<()> {
+    let cluster = with_logins().await;
+    let node = cluster.node(0);
+    let (name, credentials) = reader(node).await?;
+    let token = node.http().token_of(&name).await?;
+    // These two have the user, the id and the end of their token.
+    let (ended, _) = Page::sign_in(node, json!({"token": token})).await?;
+    let (twin, _) = Page::sign_in(node, json!({"token": token})).await?;
+    let others = [twin, Page::sign_in(node, credentials).await?.0];
+    let (cookie_name, _) = ended.cookie.split_once('=').context("no value")?;
+    let token_as_cookie = Page {
+        cookie: format!("{cookie_name}={token}"),
+    };
+    for page in [&token_as_cookie, &Page::ANONYMOUS, &ended, &ended] {
+        assert_eq!(
+            page.send(node, Method::DELETE, "session", json!({})).await?.0,
+            204
+        );
+    }
+    for node in cluster.nodes() {
+        assert_eq!(ended.caller(node).await?, Value::Null);
+        only_ended_is_refused(node, &ended, &others).await;
+        Api::anonymous(node).with_token(&token).get("namespaces").await?;
+    }
+    Ok(())
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn a_sign_out_needs_no_quorum_and_reaches_absent_nodes_after_a_restart_of_all() -> Result<()> {
+    let cluster = Cluster::builder(3).with_login().start().await;
+    cluster.all_vote().await;
+    let node = cluster.node(0);
+    let (_, credentials) = reader(node).await?;
+    let (ended, _) = Page::sign_in(node, credentials.clone()).await?;
+    let others = [Page::sign_in(node, credentials).await?.0];
+    cluster.node(1).kill();
+    cluster.node(2).kill();
+    assert_eq!(
+        ended.send(node, Method::DELETE, "session", json!({})).await?.0,
+        204
+    );
+    only_ended_is_refused(node, &ended, &others).await;
+
+    node.kill();
+    cluster.nodes().iter().for_each(Node::start);
+    cluster.ready().await;
+    for node in cluster.nodes() {
+        only_ended_is_refused(node, &ended, &others).await;
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn the_operator_token_of_one_node_gives_a_session_for_all() -> Result<()> {
     let cluster = with_logins().await;

@@ -205,9 +205,13 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
 fn upkeep_tasks(
     app: &Application,
     withheld: Option<(Tenure, Vec<RowOp>)>,
-) -> [(&'static str, impl Future<Output = ()> + use<>); 3] {
+) -> [(&'static str, impl Future<Output = ()> + use<>); 4] {
     [
         ("the ends of overrides", upkeep::run(app.clone())),
+        (
+            "sign-outs",
+            rollcall_app::auth::sign_out::follow_sign_outs(app.clone()),
+        ),
         ("the grace of sites", Box::pin(sites::keep_grace(app.clone()))),
         (
             "the retention of operator data",

@@ -61,6 +61,7 @@ pub(super) fn users(
         )?
         .unwrap_or_default(),
         token_life: draft.access.token_life,
+        sign_outs_file: data_dir.map(|dir| FileNames::new(dir, bound).sign_outs()),
         admin_password: or_file(
             draft,
             "admin_password",

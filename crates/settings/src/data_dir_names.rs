@@ -99,6 +99,14 @@ impl<'a> FileNames<'a> {
         })
     }
 
+    /// The file of the sessions that were signed out.
+    pub fn sign_outs(&self) -> PathBuf {
+        self.path(NamePattern {
+            start: "signed-out-",
+            end: ".json",
+        })
+    }
+
     /// The folder of the event journal.
     pub fn event_journal(&self) -> PathBuf {
         self.path(NamePattern {

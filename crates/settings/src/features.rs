@@ -90,6 +90,8 @@ pub struct UserSettings {
     pub token_keys: Vec<TokenKey>,
     /// Time for which a token is valid.
     pub token_life: Millis,
+    /// The file of the sessions that were signed out; `None` without a data directory.
+    pub sign_outs_file: Option<PathBuf>,
     /// Password of the first administrator.
     pub admin_password: Option<Secret>,
     /// Path that creates the first administrator; `None` when this needs no secret.

@@ -138,6 +138,9 @@ pub struct Claims {
     pub since: Option<u64>,
     /// A random number.
     pub id: Option<u64>,
+    /// A random number that tells apart the sessions that have the id of one token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub serial: Option<u64>,
 }
 
 /// Signs tokens with the first of its keys, and accepts tokens of all.
@@ -179,7 +182,9 @@ impl Tokens {
         if token.len() > LONGEST {
             return Err(Denial::Invalid);
         }
-        let Claims { sub, exp, since, id } = match self.checked.get(token) {
+        let Claims {
+            sub, exp, since, id, ..
+        } = match self.checked.get(token) {
             Some(claims) => claims,
             None => self
                 .check(token)

@@ -27,7 +27,7 @@ crate::endpoints! {
     ///
     /// The cookie counts only in requests with the header `X-Rollcall-Request`.
     SignIn: POST "session" (NoQuery, Json<SignInRequest>) -> Json<Session>;
-    /// Removes the cookie of the session.
+    /// Ends the session at all nodes, and removes its cookie. Other sessions and tokens of its user stay valid.
     SignOut: DELETE "session" (NoQuery, Nothing) -> Nothing;
     /// Issues a token for a password or for a refresh token, as `rollcall login` uses them.
     IssueToken: POST "session/token" (NoQuery, Json<TokenRequest>) -> Json<IssuedTokens>;

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use http::HeaderMap;
 use http::header::{AUTHORIZATION, ORIGIN};
 use http::request::Parts;
 use rollcall_api_types::endpoint::REQUEST_HEADER;
@@ -23,8 +24,7 @@ use crate::native::failure::Failure;
 pub(super) async fn identify(app: &HttpApp, parts: &Parts, from: IpAddr) -> Identity {
     let authorization = headers::compared(&parts.headers, AUTHORIZATION);
     let token = Credentials::read([authorization.as_deref(), None, None, None]);
-    let session = cookie::read(&parts.headers, Cookie::Session(&app.settings().cluster_name));
-    match (token, session.filter(|_| is_marked(parts))) {
+    match (token, session_in(app, &parts.headers)) {
         (None, Some(session)) => app.users().by_session(session, from),
         (token, _) => {
             let certificate = || credentials::of_connection(parts.extensions.get::<Arc<Transport>>()?);
@@ -35,9 +35,14 @@ pub(super) async fn identify(app: &HttpApp, parts: &Parts, from: IpAddr) -> Iden
     }
 }
 
+/// The signed text of the session of a request, if its cookie counts.
+pub(super) fn session_in<'a>(app: &HttpApp, headers: &'a HeaderMap) -> Option<&'a str> {
+    cookie::read(headers, Cookie::Session(&app.settings().cluster_name)).filter(|_| is_marked(headers))
+}
+
 /// True for a request with the header that a page can send only to its own origin, or where CORS allows it.
-fn is_marked(parts: &Parts) -> bool {
-    parts.headers.contains_key(REQUEST_HEADER)
+fn is_marked(headers: &HeaderMap) -> bool {
+    headers.contains_key(REQUEST_HEADER)
 }
 
 /// Refuses a change that a foreign page may want.
@@ -53,7 +58,7 @@ pub(super) fn check_origin(
 ) -> Result<(), Failure> {
     let checked = match verb {
         Verb::Read | Verb::Subscribe => return Ok(()),
-        Verb::Connect if is_marked(parts) => return Ok(()),
+        Verb::Connect if is_marked(&parts.headers) => return Ok(()),
         // Changes of namespaces and passwords are work of operators too, although they need another right.
         Verb::Write | Verb::Remove if surface == Surface::Process => Verb::Operate,
         verb => verb,

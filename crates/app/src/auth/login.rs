@@ -147,6 +147,7 @@ impl Users {
             exp: self.issue_time().0 / 1_000 + self.settings.token_life.0 / 1_000,
             since: Some(since),
             id: Some(fastrand::u64(..1 << 53)),
+            serial: None,
         };
         self.directory().tokens.sign(&claims).ok_or(LoginError::NotReady)
     }

@@ -5,6 +5,7 @@
 //! | [`credentials`] | from a token, a password or a certificate to an identity |
 //! | [`login`] | issues a token for a name and a password; the lifetime of a token |
 //! | [`sessions`] | signed sessions for browsers |
+//! | [`sign_out`], `ended_sessions.rs`, `sign_out_memory.rs` | ends one of them at all members; the set of such sessions; its file |
 //! | `refresh.rs` | refresh tokens, for the command line |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
 //! | `external_users.rs`, `oidc_flows.rs`, `bearer_tokens.rs` | from a login by LDAP or OIDC to a user of the store |
@@ -26,6 +27,7 @@ pub mod changes;
 mod copies;
 pub mod credentials;
 pub mod directory;
+mod ended_sessions;
 mod expiring_tokens;
 mod external_names;
 mod external_users;
@@ -42,6 +44,8 @@ mod provider_health;
 mod providers;
 mod refresh;
 pub mod sessions;
+pub mod sign_out;
+mod sign_out_memory;
 mod warnings;
 
 use std::sync::{Arc, OnceLock};
@@ -62,6 +66,7 @@ use self::directory::{Directory, Rows};
 use self::expiring_tokens::ExpiringTokens;
 use self::passwords::Passwords;
 use self::providers::Providers;
+use self::sign_out_memory::SignOutMemory;
 
 /// The users of the cluster, as this node knows them.
 pub struct Users {
@@ -74,6 +79,7 @@ pub struct Users {
     passwords: Arc<Passwords>,
     providers: Providers,
     pub(crate) expiring_tokens: Arc<ExpiringTokens>,
+    sign_outs: Arc<SignOutMemory>,
     /// The secret for the first administrator, and its end.
     setup_secret: OnceLock<(OperatorToken, Millis)>,
     /// Signs sessions for this process alone, while the cluster has no key.
@@ -92,6 +98,7 @@ impl Users {
         Users {
             directory: ArcSwap::from_pointee(Directory::new(Rows::new(), &settings)),
             expiring_tokens: ExpiringTokens::start(&exec),
+            sign_outs: SignOutMemory::start(settings.sign_outs_file.clone(), &exec),
             settings,
             exec,
             store,

@@ -44,6 +44,7 @@ impl Users {
                     exp: self.issue_time().0 / 1_000 + TTL_SECONDS,
                     since: Some(since),
                     id: self.password_mark(&name),
+                    serial: None,
                 };
                 (
                     token,

@@ -20,9 +20,12 @@ use smol_str::{SmolStr, format_smolstr};
 
 use crate::audit::{Audit, Changed, Verdict};
 use crate::auth::directory::Directory;
+use crate::auth::ended_sessions::EndedSession;
 use crate::auth::login::LoginError;
 use crate::auth::{Users, accounts, changes};
 
+/// How all subjects begin.
+const OF_ANYBODY: &str = "session of ";
 const OF_USER: &str = "session of user ";
 /// The name follows, and then the marks of the groups of the provider's token, with blanks between them.
 const OF_BEARER: &str = "session of bearer ";
@@ -117,15 +120,17 @@ impl Users {
             _ => return Err(LoginError::Denied(Denial::NoUser)),
         };
         // A token that a change of the password has spared is known by its id.
-        let id = match identity {
-            Identity::User(_, Session::Own { id: Some(id), .. }) => id,
-            _ => fastrand::u64(..1 << 53),
+        let random = fastrand::u64(..1 << 53);
+        let (id, serial) = match identity {
+            Identity::User(_, Session::Own { id: Some(id), .. }) => (id, Some(random)),
+            _ => (random, None),
         };
         let claims = Claims {
             sub,
             exp: now + life,
             since: Some(since),
             id: Some(id),
+            serial,
         };
         let text = match self.provide_key().await {
             Ok(()) => self.directory().tokens.sign(&claims),
@@ -142,15 +147,30 @@ impl Users {
         Ok(self.own_tokens.get_or_init(|| Tokens::new(vec![key])))
     }
 
-    /// Who has shown this session from this address.
-    pub fn by_session(&self, text: &str, from: IpAddr) -> Identity {
-        let (directory, now) = (self.directory(), self.exec.now().earliest());
-        let signed = match (directory.tokens.user(text, now), self.own_tokens.get()) {
+    /// The subject and the login of a session that is signed and has not ended, and its name for a sign-out.
+    pub(super) fn open_session(&self, text: &str) -> Result<(SmolStr, Session, EndedSession), Denial> {
+        let now = self.exec.now().earliest();
+        let signed = match (self.directory().tokens.user(text, now), self.own_tokens.get()) {
             (Err(Denial::Forged), Some(own)) => own.user(text, now),
             (signed, _) => signed,
         };
-        let found = signed.and_then(|signed| {
-            let Identity::User(subject, session @ Session::Own { since, .. }) = signed else {
+        match (signed?, end_of(text)) {
+            (Identity::User(subject, session), Some(end)) if subject.starts_with(OF_ANYBODY) => {
+                let name = EndedSession::new(&subject, text, end);
+                match self.sign_outs.has_ended(&name) {
+                    true => Err(Denial::Revoked),
+                    false => Ok((subject, session, name)),
+                }
+            }
+            _ => Err(Denial::Invalid),
+        }
+    }
+
+    /// Who has shown this session from this address.
+    pub fn by_session(&self, text: &str, from: IpAddr) -> Identity {
+        let (directory, now) = (self.directory(), self.exec.now().earliest());
+        let found = self.open_session(text).and_then(|(subject, session, _)| {
+            let Session::Own { since, .. } = session else {
                 return Err(Denial::Invalid);
             };
             if let Some(rest) = subject.strip_prefix(OF_BEARER) {

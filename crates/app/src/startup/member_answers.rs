@@ -53,6 +53,8 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<crate::rollouts::survey::PublishersHere>(),
     question_row::<crate::rollouts::traces::TracesHere>(),
     // The cluster and its administration.
+    question_row::<crate::auth::sign_out::EndSession>(),
+    question_row::<crate::auth::sign_out::EndedSessionsHere>(),
     question_row::<cluster::access_logs::AccessLogHere>(),
     question_row::<cluster::audit_logs::Entries>(),
     question_row::<cluster::audit_logs::LastEntries>(),

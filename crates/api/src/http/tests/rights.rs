@@ -147,6 +147,7 @@ fn node() -> (HttpApp, Vec<(&'static str, String)>) {
         exp: u64::MAX,
         since: Some(5),
         id: None,
+        serial: None,
     };
     let sign = |claims| app.users().directory().tokens.sign(&claims).unwrap();
     let stranger = Tokens::new(vec![TokenKey::read(&changes::new_key().unwrap().0).unwrap()]);

@@ -12,6 +12,7 @@ use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, May, openapi};
 use rollcall_app::auth::accounts::shown_user;
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
 use rollcall_app::auth::login::LoginError;
+use rollcall_app::auth::sign_out;
 use rollcall_node::rights::{Access, Denial, Identity};
 use rollcall_node::{Login, Subject, Verb};
 use rollcall_users::validation::{self, UserError};
@@ -22,7 +23,7 @@ use super::redirect_url;
 use crate::http::app::HttpApp;
 use crate::native::cookie::Cookie;
 use crate::native::request::Notes;
-use crate::native::{Failure, Request, Row, cookie, row};
+use crate::native::{Failure, Request, Row, cookie, identity, row};
 
 pub(super) fn rows() -> Vec<Row> {
     let rows = [
@@ -149,6 +150,9 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
 }
 
 async fn sign_out(request: Request<SignOut>) -> Result<(), Failure> {
+    if let Some(session) = identity::session_in(&request.app, &request.headers) {
+        sign_out::sign_out(request.app.application(), session).await;
+    }
     set_cookie(
         Cookie::Session(&request.app.settings().cluster_name),
         "",
