@@ -1,7 +1,7 @@
 // Namespaces as users of Nacos expect them: in bookmarks, remembered, and by name.
 import { button, Configurations, dialog, editor, ORDERS, YAML } from './configurations/support';
 import { expect, test } from './harness/fixtures';
-import { rowsOf } from './harness/locators';
+import { rowsOf, sideLink } from './harness/locators';
 
 test('a bookmark of Nacos opens, and the next visit begins in its namespace @long', async ({
   user,
@@ -19,6 +19,29 @@ test('a bookmark of Nacos opens, and the next visit begins in its namespace @lon
   await expect(page.locator('.namespace-button')).toHaveText(namespace);
   await page.goto(`${base}#/serviceManagement?namespace=`);
   await expect(page).toHaveURL(/#\/services\?namespace=public$/);
+});
+
+test('a link from a visit in the remembered namespace shows a colleague that namespace', async ({
+  user,
+  newUser,
+  page,
+  cluster,
+  namespace,
+}) => {
+  await new Configurations(cluster, namespace).publish(YAML);
+  await user.open();
+  await page.goto('about:blank');
+  await page.goto(await cluster.consoleUrl());
+  await sideLink(page, 'Configurations').click();
+  await page.getByRole('table').getByRole('link', { name: ORDERS }).click();
+  await expect(editor(page)).toContainText('port: 8080');
+
+  const colleague = await newUser();
+  await colleague.open({ path: '/?namespace=public' });
+  await colleague.page.goto('about:blank');
+  await colleague.page.goto(page.url());
+  await expect(colleague.page.locator('.namespace-button')).toHaveText(namespace);
+  await expect(editor(colleague.page)).toContainText('port: 8080');
 });
 
 test('access to one namespace makes a role with its name @long', async ({ user, page, cluster, namespace }) => {

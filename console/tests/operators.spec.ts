@@ -113,5 +113,5 @@ test('a guard keeps the last list, the overview says so, and both can be ended @
   await expect.poll(() => subscriber.lists.get('orders')).toEqual([]);
   await button(rows.filter({ hasText: 'Guard' }), 'End').click();
   await button(dialog(page), 'End').click();
-  await expect(page.getByText('Clients see exactly what is registered')).toBeVisible();
+  await expect(page.getByText('This namespace has no overrides')).toBeVisible();
 });

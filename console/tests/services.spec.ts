@@ -138,7 +138,7 @@ test('task 7: what a colleague has disabled is found and enabled @long', async (
   await user.click(rows.getByRole('button', { name: 'Enable' }));
   await user.click(page.getByRole('dialog').getByRole('button', { name: 'Enable' }));
   await expect.poll(() => client.lists.get('orders')).toEqual(['10.0.7.1:80']);
-  await expect(page.getByText('Clients see exactly what is registered')).toBeVisible();
+  await expect(page.getByText('This namespace has no overrides')).toBeVisible();
   user.expectClicks(3);
 });
 
@@ -268,7 +268,7 @@ test('after a write without an answer, the page reads again and tells the outcom
   });
   await page.getByRole('button', { name: 'Disable' }).click();
   const dialog = page.getByRole('dialog', { name: 'Disable 10.0.11.1:80' });
-  await expect(dialog).toContainText('Afterwards the service has no healthy instance.');
+  await expect(dialog).toContainText('Afterwards the service has no healthy instance to call.');
   await dialog.getByLabel('Reason').fill('maintenance');
   await page.keyboard.press('Enter');
   await expect(dialog.getByRole('alert')).toContainText('the change was not made');

@@ -90,6 +90,11 @@ export function headersOf({ overrideRule, allow = [] }: ApiCall): Record<string,
   };
 }
 
+let lastAnswer = performance.now();
+
+/** When the node has last answered any call, on the clock of `performance`. */
+export const lastAnswerTime = (): number => lastAnswer;
+
 /** The successful response, with its body still unread: for files and streams. Throws `ApiError`. */
 export async function open(request: ApiCall, signal?: AbortSignal): Promise<Response> {
   const { method, path, query, body, bearer } = request;
@@ -102,12 +107,12 @@ export async function open(request: ApiCall, signal?: AbortSignal): Promise<Resp
   const { response, error } = await client
     .request(method.toLowerCase() as 'get', `/${path}` as never, options as never)
     .catch(() => Promise.reject(new ApiError(0, { code: 'noAnswer' })));
+  const failure: unknown = error;
+  const isOfNode = failure && typeof failure === 'object' && 'code' in failure && 'message' in failure;
+  if (response.ok || isOfNode) lastAnswer = performance.now();
   if (response.ok) return response;
   if (response.status === 401 && !path.startsWith('session')) reportRefusal(method !== 'GET');
-  const failure: unknown = error;
-  if (failure && typeof failure === 'object' && 'code' in failure && 'message' in failure) {
-    throw new ApiError(response.status, failure as Schema['ApiError']);
-  }
+  if (isOfNode) throw new ApiError(response.status, failure as Schema['ApiError']);
   // A proxy has answered in place of the node.
   if (response.status >= 502) throw new ApiError(0, { code: 'noAnswer' });
   throw new ApiError(response.status, { code: 'internal', message: `HTTP ${response.status} ${response.statusText}` });

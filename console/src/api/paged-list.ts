@@ -1,6 +1,6 @@
 // Lists of the API, page by page.
 import { useInfiniteQuery } from '@tanstack/react-query';
-import { useEffect, useMemo } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import { type ApiCall, type Schema, send } from './client';
 import { cacheOptions, type ReadOptions } from './query';
 
@@ -71,6 +71,19 @@ export function usePagedList<P extends Page>(
     loadMore,
     refetch: query.refetch,
   };
+}
+
+/** For an action on all rows: `start` loads the further pages, and `onWhole` then gets the rows. A failure or a new filter ends it. */
+export function useWholeList<Row>(list: PagedList<Row>, onWhole: (rows: Row[]) => void) {
+  const [pending, setPending] = useState(false);
+  useEffect(() => {
+    if (!pending) return;
+    const isWhole = !list.hasMore || list.isFull;
+    if (!isWhole && !list.outdated && !list.error) return list.loadMore?.();
+    setPending(false);
+    if (isWhole && !list.outdated && list.data) onWhole(list.data);
+  });
+  return { pending, start: () => setPending(true), cancel: () => setPending(false) };
 }
 
 /** All rows of a list, up to `MAX_ROWS`. */

@@ -1,7 +1,9 @@
 // Keeps the page fresh: by one stream while the tab is visible, and by polling while there is none.
+
 import { useEffect, useState, useSyncExternalStore } from 'react';
 import { hasStatus } from '@/api/client';
 import { queryClient } from '@/api/query';
+import { useNodeSilence } from './node-silence';
 import { Refresher } from './refresher';
 import { readStream } from './stream';
 
@@ -17,7 +19,8 @@ function onVisibilityChange(listener: () => void) {
   return () => document.removeEventListener('visibilitychange', listener);
 }
 
-export function useLiveUpdates(enabled: boolean): LiveState {
+/** `silentSince` is the value for `SilenceContext`. */
+export function useLiveUpdates(enabled: boolean): { live: LiveState; silentSince: number | undefined } {
   const isVisible = useSyncExternalStore(onVisibilityChange, () => !document.hidden);
   const [state, setState] = useState<LiveState>('connecting');
   useEffect(() => {
@@ -26,7 +29,8 @@ export function useLiveUpdates(enabled: boolean): LiveState {
     void follow(stop.signal, setState);
     return () => stop.abort();
   }, [enabled, isVisible]);
-  return enabled ? state : 'offline';
+  const silentSince = useNodeSilence(isVisible);
+  return { live: enabled && silentSince === undefined ? state : 'offline', silentSince };
 }
 
 async function follow(signal: AbortSignal, report: (state: LiveState) => void): Promise<void> {

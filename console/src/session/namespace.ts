@@ -47,7 +47,9 @@ export function useNamespaceName(): (id: string) => string {
   return (id) => data?.find((namespace) => namespace.id === id)?.name || id;
 }
 
-/** The name of a namespace if it is marked as production. */
-export function useProductionName(id: string | undefined): string | undefined {
-  return useNamespaces(id !== undefined).data?.find((namespace) => namespace.id === id && namespace.production)?.name;
+/** The name of a namespace if it is marked as production; of several, the names of those that are. */
+export function useProductionName(id: string | string[] | undefined): string | undefined {
+  const ids = [id ?? []].flat();
+  const marked = useNamespaces(ids.length > 0).data?.filter((each) => each.production && ids.includes(each.id));
+  return marked?.length ? marked.map(({ name }) => name).join(', ') : undefined;
 }

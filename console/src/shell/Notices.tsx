@@ -1,4 +1,5 @@
-// What holds for every page: the session has ended, the cluster is impaired, the console is of another version.
+// What holds for every page: the node is silent, the session has ended, the cluster is impaired, the console is of another version.
+
 import { call } from '@/api/client';
 import { useApi } from '@/api/query';
 import { useMessages } from '@/i18n/messages';
@@ -10,12 +11,13 @@ import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
+import { Time } from '@/ui/Time';
 import { OWN_BUILD } from './build';
 import { shellMessages } from './messages';
 
 const loginNotice = definePreference('loginNotice', ['shown', 'hidden'], 'shown');
 
-export function Notices() {
+export function Notices({ silentSince }: { silentSince: number | undefined }) {
   const t = useMessages(shellMessages);
   const common = useMessages(commonMessages);
   const session = useSession();
@@ -34,6 +36,11 @@ export function Notices() {
   );
   return (
     <div className="notices">
+      {silentSince !== undefined && (
+        <Banner tone="bad">
+          {t.silent} <Time value={silentSince} exact />
+        </Banner>
+      )}
       {session.hasEnded && (
         <Banner tone="warning" action={button(common.signIn, askToSignIn)}>
           {t.sessionEnded}

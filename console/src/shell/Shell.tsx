@@ -1,10 +1,13 @@
 // The frame around all pages: side bar, top bar and notices.
+
 import { Outlet, useSearch } from '@tanstack/react-router';
 import { Menu as MenuIcon } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
+import { useSetParams } from '@/app/url-state';
 import { SearchBox } from '@/features/search/SearchBox';
 import { useMessages } from '@/i18n/messages';
 import { useLiveUpdates } from '@/live/live-updates';
+import { SilenceContext } from '@/live/node-silence';
 import { rememberNamespace, useNamespace, useNamespaces, useProductionName } from '@/session/namespace';
 import { useSession } from '@/session/session';
 import { Button } from '@/ui/Button';
@@ -28,12 +31,19 @@ export function Shell() {
   const common = useMessages(commonMessages);
   const isProduction = useProductionName(namespace) !== undefined;
   const isChosen = useSearch({ strict: false, select: (search) => search.namespace !== undefined });
-  const knowsNamespace = !useNamespaces().isPending || isChosen;
+  const namespaces = useNamespaces();
+  // The URL always names the namespace, because another browser would fall back on another one.
+  const isUnnamed = !isChosen && Boolean(namespaces.data?.length);
+  const knowsNamespace = isChosen || !(namespaces.isPending || isUnnamed);
+  const setParams = useSetParams<{ namespace: string }>();
+  useEffect(() => {
+    if (isUnnamed) setParams({ namespace });
+  });
   useEffect(() => {
     if (isChosen) rememberNamespace(namespace);
   }, [isChosen, namespace]);
   const pages = usePages();
-  const live = useLiveUpdates(!session.hasEnded);
+  const { live, silentSince } = useLiveUpdates(!session.hasEnded);
   const [showsLinks, setShowsLinks] = useState(false);
   const main = useRef<HTMLElement>(null);
   useShortcut('/', () => main.current?.querySelector<HTMLElement>('.filter input')?.focus());
@@ -69,10 +79,10 @@ export function Shell() {
         </span>
         <UserMenu />
       </header>
-      <main ref={main} tabIndex={-1}>
-        <Notices />
+      <main ref={main} tabIndex={-1} data-stale={silentSince !== undefined || undefined}>
+        <Notices silentSince={silentSince} />
         {/* Nothing that a page has read or selected in one namespace stays for the next. */}
-        {knowsNamespace && <Outlet key={namespace} />}
+        <SilenceContext value={silentSince}>{knowsNamespace && <Outlet key={namespace} />}</SilenceContext>
       </main>
       {showsLinks && (
         <Drawer title={<Brand />} onClose={() => setShowsLinks(false)} footer={<Appearance />}>

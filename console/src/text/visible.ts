@@ -13,12 +13,13 @@ function markOf(character: string): string {
   return `‹U+${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}›`;
 }
 
-/** Splits a text into plain parts and marks such as "‹U+202E›". With `multiline`, line ends and tabs stay. */
-export function visibleParts(text: string, multiline = false): TextPart[] {
+/** Splits a text into plain parts and marks such as "‹U+202E›". With `multiline`, line ends and tabs stay, and with `isProse` full-width spaces. */
+export function visibleParts(text: string, multiline = false, isProse = false): TextPart[] {
   return (multiline ? text.replaceAll('\r\n', '\n') : text)
     .split(HIDDEN)
     .map((part, index) => {
-      const isMark = index % 2 === 1 && !(multiline && (part === '\n' || part === '\t'));
+      const stays = (multiline && (part === '\n' || part === '\t')) || (isProse && part === '\u3000');
+      const isMark = index % 2 === 1 && !stays;
       return { text: isMark ? markOf(part) : part, isMark };
     })
     .filter((part) => part.text !== '');

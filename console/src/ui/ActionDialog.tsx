@@ -13,7 +13,7 @@ import { TextField } from './fields';
 import { commonMessages } from './messages';
 import { detailOf, useRisks } from './risks';
 import type { Shown } from './shown';
-import { ErrorNotice } from './states';
+import { ActionError } from './states';
 import { toast } from './toast';
 
 interface Props<T> extends Pick<DialogProps, 'title' | 'namespace' | 'size'> {
@@ -51,6 +51,7 @@ export function ActionDialog<T>(props: Props<T>) {
   } = props;
   const t = useMessages(commonMessages);
   const production = useProductionName(dialog.namespace);
+  const placed = new Set([dialog.namespace].flat()).size > 1 ? t.alsoInProduction : t.inProduction;
   const action = useAction();
   const risks = useRisks([detailOf(action.error)]);
   const calls = given.map(risks.allowing);
@@ -69,7 +70,7 @@ export function ActionDialog<T>(props: Props<T>) {
       <span className="grow" />
       <Button onPress={onClose}>{t.cancel}</Button>
       <Button type="submit" variant={danger ? 'danger' : 'primary'} disabled={!ready} pending={action.pending}>
-        {production ? t.inProduction(confirm, visible(shorten(production, 40))) : confirm}
+        {production ? placed(confirm, visible(shorten(production, 40))) : confirm}
       </Button>
     </>
   );
@@ -78,7 +79,7 @@ export function ActionDialog<T>(props: Props<T>) {
       {shown?.question}
       {children}
       {typedCount > 1 && <TextField label={t.typeCount(typedCount)} value={typed} onChange={setTyped} />}
-      <ErrorNotice error={action.error} />
+      <ActionError error={action.error} />
       {risks.field}
       {action.completed > 0 && action.completed < action.total && <p>{t.partlyDone(action.completed, action.total)}</p>}
     </Dialog>

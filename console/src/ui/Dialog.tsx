@@ -10,8 +10,8 @@ import { NamespaceTag } from './NamespaceTag';
 
 export interface DialogProps {
   title: ReactNode;
-  /** The namespace that the dialog reads or changes. */
-  namespace?: string;
+  /** The namespace that the dialog reads or changes, or several. */
+  namespace?: string | string[];
   size?: 'narrow' | 'normal' | 'wide' | 'full' | 'drawer';
   footer?: ReactNode;
   children?: ReactNode;
@@ -24,9 +24,11 @@ export interface DialogProps {
 export function Dialog({ title, namespace, size = 'normal', footer, children, onClose, onSubmit }: DialogProps) {
   const t = useMessages(commonMessages);
   const isProduction = useProductionName(namespace) !== undefined;
+  const tags = [...new Set([namespace ?? []].flat())].map((id) => <NamespaceTag key={id} namespace={id} />);
   const content = (
     <>
       <div className="dialog-body" tabIndex={size === 'narrow' || (onSubmit && size === 'normal') ? undefined : 0}>
+        {tags.length > 1 && <div className="row">{tags}</div>}
         {children}
       </div>
       {footer && <div className="dialog-footer">{footer}</div>}
@@ -44,7 +46,7 @@ export function Dialog({ title, namespace, size = 'normal', footer, children, on
         <AriaDialog className="dialog" data-production={isProduction || undefined}>
           <div className="dialog-header">
             <Heading slot="title">{title}</Heading>
-            {namespace !== undefined && <NamespaceTag namespace={namespace} />}
+            {tags.length === 1 && tags}
             <span className="grow" />
             {onClose && <Button icon={X} label={t.close} variant="quiet" onPress={onClose} />}
           </div>

@@ -11,13 +11,15 @@ interface Props {
   mono?: boolean;
   /** Keeps line ends and tabs. */
   multiline?: boolean;
+  /** It is written for people, so the full-width space of Chinese indents gets no mark. */
+  isProse?: boolean;
   /** Characters to draw; the number of the others is shown. */
   limit?: number;
   /** It is the name of a service. The package of a Java interface then steps back, and the line may break after it. */
   isName?: boolean;
 }
 
-export function SafeText({ children, mono, multiline, isName, limit = 1_000 }: Props) {
+export function SafeText({ children, mono, multiline, isProse, isName, limit = 1_000 }: Props) {
   const t = useMessages(commonMessages);
   const text = children ?? '';
   const prefix = (isName && JAVA_PACKAGE.exec(text.slice(0, limit))?.[0]) || '';
@@ -34,7 +36,7 @@ export function SafeText({ children, mono, multiline, isName, limit = 1_000 }: P
           <wbr />
         </span>
       )}
-      {visibleParts(shown, multiline).map((part, index) =>
+      {visibleParts(shown, multiline, isProse).map((part, index) =>
         part.isMark ? (
           <span key={index} className="text-mark">
             {part.text}

@@ -11,6 +11,8 @@ import { type HeaderSort, type SortValue, useBrowserSorting } from './sorting';
 import { steadyRows } from './steady-rows';
 
 const ROW_HEIGHT = 32;
+/** A table with up to so many rows never shrinks for its page. */
+const SHORT_TABLE = 5;
 const FLEXIBLE_MIN_WIDTH = 90;
 
 /** The heights of the rows of each table when it was left, so that going back finds the same row. */
@@ -39,6 +41,8 @@ export interface TableProps<Row> {
   rows: Row[];
   rowKey: (row: Row) => string;
   selection?: { keys: ReadonlySet<string>; onChange: (keys: ReadonlySet<string>) => void };
+  /** The box in the header, for a list of which `rows` may be a part. */
+  selectAll?: { checked: boolean; onChange: (checked: boolean) => void };
   /** All columns wrap. */
   wrap?: boolean;
   /** The rows belong to an earlier filter, and are about to be replaced. */
@@ -80,6 +84,7 @@ export function Table<Row>(props: TableProps<Row>) {
   return (
     <div
       className="table"
+      data-long={rows.length > SHORT_TABLE || undefined}
       onPointerMove={(event) => (event.target as Element).closest('thead') || hold()}
       onPointerLeave={release}
     >
@@ -169,6 +174,7 @@ function TableHead<Row>({
   rows,
   rowKey,
   selection,
+  selectAll,
   onSort,
 }: TableProps<Row> & { columns: Column<Row>[]; onSort: () => void }) {
   const t = useMessages(commonMessages);
@@ -181,8 +187,12 @@ function TableHead<Row>({
               <input
                 type="checkbox"
                 aria-label={t.selectAll}
-                checked={rows.length > 0 && rows.every((row) => selection.keys.has(rowKey(row)))}
-                onChange={(event) => selection.onChange(new Set(event.target.checked ? rows.map(rowKey) : []))}
+                checked={
+                  selectAll?.checked ?? (rows.length > 0 && rows.every((row) => selection.keys.has(rowKey(row))))
+                }
+                onChange={({ target: { checked } }) =>
+                  selectAll ? selectAll.onChange(checked) : selection.onChange(new Set(checked ? rows.map(rowKey) : []))
+                }
               />
             </label>
           </th>

@@ -7,7 +7,7 @@ import { useMessages } from '@/i18n/messages';
 import { commonMessages } from './messages';
 import { Facts } from './Page';
 import { SafeText } from './SafeText';
-import { Banner } from './states';
+import { Banner, reveal } from './states';
 
 /** The `ifMatch` of a thing that must not exist. */
 export const ABSENT = 'none';
@@ -85,9 +85,6 @@ function Differences({ found }: { found: Difference[] }) {
     </>
   );
 }
-
-/** A long dialog may be scrolled to its end. */
-const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' });
 
 /** Give it a new key for each time that it is asked. */
 export function Question({ text, children }: { text?: string; children?: ReactNode }) {

@@ -91,6 +91,20 @@ export function ErrorNotice({ error, onRetry, offersSignIn = true }: ErrorProps)
   );
 }
 
+/** A long dialog may be scrolled to either end. */
+export const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' });
+
+/** The failure of what the user has just sent. It scrolls into view, or the button would seem dead. */
+export function ActionError({ error }: Pick<ErrorProps, 'error'>) {
+  return (
+    error && (
+      <div ref={reveal} className="action-error">
+        <ErrorNotice error={error} />
+      </div>
+    )
+  );
+}
+
 /** Names the members whose part of an answer is missing. */
 export function MissingNodes({ missing }: { missing: readonly Schema['MissingMember'][] | undefined }) {
   const t = useMessages(commonMessages);

@@ -95,6 +95,11 @@ export class ClusterNode {
     if (!this.isRunning) throw new Error(`${this.address} has ended:\n${this.log()}`);
   }
 
+  /** `SIGSTOP` freezes it, with its connections open, and `SIGCONT` lets it go on. */
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.child?.kill(signal);
+  }
+
   /** `SIGTERM` is a graceful shutdown. */
   async stop(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     if (!this.child || !this.isRunning) return;

@@ -15,7 +15,7 @@ use rollcall_core::limits;
 use rollcall_core::model::host::without_brackets;
 use rollcall_core::registry::ClusterSettings;
 use rollcall_net::resolver::Resolver;
-use rollcall_node::persistent::probes::{Probe, Verdict};
+use rollcall_node::persistent::probes::{Probe, ProbeFailure, Verdict};
 use rollcall_platform::destinations::Destinations;
 use serde::Deserialize;
 use tokio::net::TcpStream;
@@ -30,6 +30,10 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_ADDRESSES: usize = 32;
 /// Longest wait for an address before the next one is tried beside it.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
+
+const REFUSED: Verdict = Verdict::Failed(ProbeFailure::Refused);
+const NO_RESPONSE: Verdict = Verdict::Failed(ProbeFailure::NoResponse);
+const UNKNOWN_HOST: Verdict = Verdict::Failed(ProbeFailure::UnknownHost);
 
 /// Makes probes.
 #[derive(Clone, Debug)]
@@ -122,9 +126,7 @@ impl Prober {
             .take(MAX_ADDRESSES)
             .map(|ip| check(ip).boxed())
             .collect();
-        timeout(TIMEOUT, best_of(checks))
-            .await
-            .unwrap_or(Verdict::Unhealthy)
+        timeout(TIMEOUT, best_of(checks)).await.unwrap_or(NO_RESPONSE)
     }
 
     async fn ask(&self, address: SocketAddr, checker: &Checker, host: &str) -> Verdict {
@@ -150,13 +152,11 @@ impl Prober {
                 let status = answer.status().as_u16();
                 match status == checker.expected_response_code.unwrap_or(200) {
                     true => Verdict::Healthy,
-                    // The server may only be busy.
-                    false if matches!(status, 302 | 503) => Verdict::Unhealthy,
-                    false => Verdict::Refused,
+                    false => Verdict::Failed(ProbeFailure::Status(status)),
                 }
             }
-            Err(error) if error.is_connect() && !error.is_timeout() => Verdict::Refused,
-            Err(_) => Verdict::Unhealthy,
+            Err(error) if error.is_connect() && !error.is_timeout() => REFUSED,
+            Err(_) => NO_RESPONSE,
         }
     }
 }
@@ -240,13 +240,14 @@ fn as_ip(host: &str) -> Option<IpAddr> {
 async fn best_of(checks: Vec<BoxFuture<'_, Verdict>>) -> Verdict {
     let delay = NEXT_ADDRESS_DELAY.min(TIMEOUT / 2 / checks.len().max(1) as u32);
     let (mut waiting, mut running) = (checks.into_iter(), FuturesUnordered::new());
-    let mut verdict = Verdict::Refused;
+    let mut verdict = REFUSED;
     loop {
         running.extend(waiting.next());
         match timeout(delay, running.next()).await {
             Ok(Some(Verdict::Healthy)) => return Verdict::Healthy,
-            Ok(Some(Verdict::Refused)) | Err(_) => {}
-            Ok(Some(other)) => verdict = other,
+            // One address that may only be busy keeps the instance from failing at once.
+            Ok(Some(other)) if other != REFUSED && verdict.is_refusal() => verdict = other,
+            Ok(Some(_)) | Err(_) => {}
             Ok(None) => return verdict,
         }
     }
@@ -257,10 +258,10 @@ async fn look_up(resolver: &Resolver, host: &str) -> Result<Vec<IpAddr>, Verdict
     if let Some(ip) = as_ip(host) {
         return Ok(vec![ip]);
     }
-    limits::check_address(host).map_err(|_| Verdict::Unhealthy)?;
+    limits::check_address(host).map_err(|_| UNKNOWN_HOST)?;
     match timeout(TIMEOUT, resolver.look_up(host, 0)).await {
         Ok(Ok(found)) => Ok(found.iter().map(SocketAddr::ip).collect()),
-        Ok(Err(error)) if error.is_final() => Err(Verdict::Unhealthy),
+        Ok(Err(error)) if error.is_final() => Err(UNKNOWN_HOST),
         _ => Err(Verdict::Skipped),
     }
 }
@@ -268,8 +269,8 @@ async fn look_up(resolver: &Resolver, host: &str) -> Result<Vec<IpAddr>, Verdict
 async fn connect(address: SocketAddr) -> Verdict {
     match TcpStream::connect(address).await {
         Ok(_) => Verdict::Healthy,
-        Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused => Verdict::Refused,
-        Err(_) => Verdict::Unhealthy,
+        Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused => REFUSED,
+        Err(_) => NO_RESPONSE,
     }
 }
 
@@ -334,7 +335,7 @@ mod tests {
             assert_eq!(everywhere().probe(&probe(port, checker)).await, Verdict::Healthy);
         }
         drop(listener);
-        assert_eq!(everywhere().probe(&probe(port, None)).await, Verdict::Refused);
+        assert_eq!(everywhere().probe(&probe(port, None)).await, REFUSED);
         for checker in [r#"{"type":"NONE"}"#, "{", "{}"] {
             assert_eq!(
                 everywhere().probe(&probe(port, Some(checker))).await,
@@ -348,8 +349,8 @@ mod tests {
         let checker = r#"{"type":"HTTP","path":"/up","headers":"x-a:b|broken"}"#;
         for (status, verdict) in [
             (200, Verdict::Healthy),
-            (503, Verdict::Unhealthy),
-            (404, Verdict::Refused),
+            (503, Verdict::Failed(ProbeFailure::Status(503))),
+            (404, Verdict::Failed(ProbeFailure::Status(404))),
         ] {
             let port = server(status).await;
             assert_eq!(
@@ -389,7 +390,7 @@ mod tests {
         );
         tokio::join!(system.prepare("localhost"), empty.prepare("db.test"));
         assert!(look_up(system, "localhost").await.unwrap()[0].is_loopback());
-        assert_eq!(look_up(&empty, "db.test").await, Err(Verdict::Unhealthy));
+        assert_eq!(look_up(&empty, "db.test").await, Err(UNKNOWN_HOST));
         let failing = Resolver::over(Box::new(|_| Err(ErrorKind::TimedOut.into())));
         failing.prepare("db.test").await;
         assert_eq!(
@@ -414,10 +415,7 @@ mod tests {
             Prober::new(Destinations::new(networks, [127, 0, 0, 1].into()))
         };
         assert_eq!(everywhere().probe_with(&resolver, &named).await, Verdict::Healthy);
-        assert_eq!(
-            only("127.0.0.2/32").probe_with(&resolver, &named).await,
-            Verdict::Refused
-        );
+        assert_eq!(only("127.0.0.2/32").probe_with(&resolver, &named).await, REFUSED);
         assert_eq!(
             only("127.0.0.3/32").probe_with(&resolver, &named).await,
             Verdict::Unchecked

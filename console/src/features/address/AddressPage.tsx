@@ -1,8 +1,9 @@
 // All about one IP address or network: what it registers and uses, and why its instances are gone.
+
 import { useSearch } from '@tanstack/react-router';
 import { Ban } from 'lucide-react';
 import { call, type Schema } from '@/api/client';
-import { type PagedList, usePagedList } from '@/api/paged-list';
+import { type PagedList, usePagedList, useWholeList } from '@/api/paged-list';
 import { useApi } from '@/api/query';
 import { ClientTable } from '@/features/clients/ClientTable';
 import { clientMessages } from '@/features/clients/messages';
@@ -10,7 +11,7 @@ import { SubscriberTable, useSubscribers } from '@/features/clients/SubscriberTa
 import { useInstanceDialog } from '@/features/instances/actions';
 import { type Instance, InstanceLink, InstanceState, rowKeyOf } from '@/features/instances/instance';
 import { instanceMessages } from '@/features/instances/messages';
-import { Why } from '@/features/instances/Why';
+import { CHECK_POLL_MS, Why } from '@/features/instances/Why';
 import { EventTable } from '@/features/timeline/EventTable';
 import { timelineMessages } from '@/features/timeline/messages';
 import { useMessages } from '@/i18n/messages';
@@ -26,6 +27,7 @@ import { Page, Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
+import { EndQuarantines } from './EndQuarantines';
 import { addressMessages } from './messages';
 
 const MOST_EXPLAINED = 3;
@@ -53,15 +55,20 @@ function Address({ ip }: { ip: string }) {
     connections: isEmpty(clients),
   };
   const lacking = (Object.keys(lacks) as (keyof typeof lacks)[]).filter((part) => lacks[part]);
+  const whole = useWholeList(instances, (all) => openDialog('quarantine', all));
   const quarantine = (
-    <Button
-      icon={Ban}
-      needs={needs.operate()}
-      disabled={!instances.data?.length || instances.hasMore}
-      onPress={() => openDialog('quarantine', instances.data ?? [])}
-    >
-      {t.quarantineAll}
-    </Button>
+    <>
+      <EndQuarantines ip={ip} />
+      <Button
+        icon={Ban}
+        needs={needs.operate()}
+        disabled={!instances.data?.length || instances.isFull}
+        pending={whole.pending}
+        onPress={whole.start}
+      >
+        {t.quarantineAll}
+      </Button>
+    </>
   );
   return (
     <Page title={ip} description={t.description} actions={quarantine}>
@@ -100,7 +107,7 @@ function Address({ ip }: { ip: string }) {
 /** The instances that clients cannot call. */
 function Explanations({ ip }: { ip: string }) {
   const t = useMessages(addressMessages);
-  const why = useApi(call('GET', 'why', { query: { ip } }), { live: atAddress(ip) });
+  const why = useApi(call('GET', 'why', { query: { ip } }), { live: atAddress(ip), pollMs: CHECK_POLL_MS });
   return (
     <Loaded query={why}>
       {({ items }) => {

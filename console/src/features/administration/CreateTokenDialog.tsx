@@ -1,4 +1,5 @@
 // Creates a machine token, and shows it for the only time.
+
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
@@ -8,13 +9,15 @@ import { ActionDialog } from '@/ui/ActionDialog';
 import { Button } from '@/ui/Button';
 import { Snippet } from '@/ui/copy';
 import { Dialog } from '@/ui/Dialog';
-import { SelectField, TextField } from '@/ui/fields';
+import { DurationField } from '@/ui/DurationField';
+import { TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { GrantFields, useGrant } from './GrantFields';
 import { messages } from './messages';
 
+const NEVER = 'never';
 const LIVES_IN_DAYS = [1, 7, 30, 90, 365];
 
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
@@ -22,7 +25,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
   const common = useMessages(commonMessages);
   const [typedName, setName] = useState('');
   const [networks, setNetworks] = useState('');
-  const [life, setLife] = useState('');
+  const [life, setLife] = useState(NEVER);
   const [created, setCreated] = useState<Schema['CreatedToken']>();
   const grant = useGrant();
   const name = typedName.trim();
@@ -47,25 +50,25 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       </Dialog>
     );
   }
-  const body = { roles: grant.plan.roles, networks: splitList(networks), life: life || undefined };
+  const body = { roles: grant.plan.roles, networks: splitList(networks), life: life === NEVER ? undefined : life };
   const lives = LIVES_IN_DAYS.map((days) => ({ value: `${days}d`, label: t.afterDays(days) }));
   return (
     <ActionDialog
       title={t.createToken}
-      calls={name && body.roles.length > 0 ? grant.callsWith(call('POST', 'token', { query: { name }, body })) : []}
+      calls={
+        name && life && body.roles.length > 0 ? grant.callsWith(call('POST', 'token', { query: { name }, body })) : []
+      }
       confirm={common.create}
       onDone={(results) => setCreated(results.find((result): result is Schema['CreatedToken'] => 'token' in result))}
       onClose={onClose}
     >
-      <div className="columns">
-        <TextField label={common.name} value={typedName} onChange={setName} autoFocus />
-        <SelectField
-          label={t.expires}
-          choices={[{ value: '', label: t.never }, ...lives]}
-          value={life}
-          onChange={setLife}
-        />
-      </div>
+      <TextField label={common.name} value={typedName} onChange={setName} autoFocus />
+      <DurationField
+        label={t.expires}
+        choices={[{ value: NEVER, label: t.never }, ...lives]}
+        value={life}
+        onChange={setLife}
+      />
       <TextField
         label={t.networks}
         mono

@@ -84,7 +84,13 @@ export const messages = defineMessages({
     access: 'Access',
     actions: { r: 'Read', w: 'Write', rw: 'Read and write' },
     kind: 'Kind',
-    kinds: { '*': 'All', naming: 'Services', config: 'Configurations', secret: 'Secrets', ai: 'MCP and agents' },
+    kinds: {
+      '*': 'All',
+      naming: 'Services',
+      config: 'Configurations',
+      secret: 'Secrets',
+      ai: 'MCP, agents, prompts and skills',
+    },
     secretsHint:
       'The name is that of the configuration. Read gives the values to machine tokens that may also read that configuration, never to users. Write sets and destroys them. The kind All does not include secrets.',
     allNamespaces: 'All namespaces',
@@ -256,7 +262,7 @@ export const messages = defineMessages({
     access: '动作',
     actions: { r: '只读', w: '只写', rw: '读写' },
     kind: '类别',
-    kinds: { '*': '全部', naming: '服务', config: '配置', secret: '机密', ai: 'MCP 和 Agent' },
+    kinds: { '*': '全部', naming: '服务', config: '配置', secret: '机密', ai: 'MCP、Agent、Prompt 和 Skill' },
     secretsHint:
       '名称填配置的 Data ID。读权限只对同时可读该配置的机器令牌生效，用户无法获取值。写权限可设置和销毁机密。“全部”不包含机密。',
     allNamespaces: '所有命名空间',

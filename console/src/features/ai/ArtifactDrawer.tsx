@@ -1,7 +1,7 @@
 // A prompt or a skill with its versions and labels, and one version as plain text. Markdown is never rendered.
 
 import { Download } from 'lucide-react';
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { call, type QueryOf, type Schema } from '@/api/client';
 import { useDownload } from '@/api/download';
 import { useApi } from '@/api/query';
@@ -21,8 +21,8 @@ import { Time } from '@/ui/Time';
 import { messages } from './messages';
 import type { ArtifactKind } from './presence';
 
-/** Longest text that is shown, in characters. The button copies all of it. */
-const SHOWN_MAX = 100_000;
+/** Characters that are drawn at a time. The button copies all. */
+const SHOWN_AT_ONCE = 100_000;
 
 interface Props {
   query: QueryOf<'ai/artifact'> & { kind: ArtifactKind; namespace: string };
@@ -63,9 +63,7 @@ export function ArtifactDrawer({ query, onClose }: Props): ReactNode {
             </Toolbar>
             <ErrorNotice error={download.error} />
             <Section title={t[kind].text}>
-              <SafeText mono multiline limit={SHOWN_MAX}>
-                {artifact.text}
-              </SafeText>
+              <LongText key={artifact.version} text={artifact.text} />
             </Section>
             <Parts artifact={artifact} />
             <Versions artifact={artifact} />
@@ -73,6 +71,25 @@ export function ArtifactDrawer({ query, onClose }: Props): ReactNode {
         )}
       </Loaded>
     </Drawer>
+  );
+}
+
+function LongText({ text }: { text: string }): ReactNode {
+  const t = useMessages(messages);
+  const [limit, setLimit] = useState(SHOWN_AT_ONCE);
+  return (
+    <>
+      <SafeText mono multiline isProse limit={limit}>
+        {text}
+      </SafeText>
+      {text.length > limit && (
+        <div>
+          <Button small onPress={() => setLimit(limit + SHOWN_AT_ONCE)}>
+            {t.readOn}
+          </Button>
+        </div>
+      )}
+    </>
   );
 }
 
@@ -126,7 +143,7 @@ function Versions({ artifact: { summary, versions } }: { artifact: Schema['Artif
         facts={[
           summary.description !== '' && [
             t.description,
-            <SafeText key="text" multiline>
+            <SafeText key="text" multiline isProse>
               {summary.description}
             </SafeText>,
           ],

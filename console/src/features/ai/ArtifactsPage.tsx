@@ -44,7 +44,12 @@ function ArtifactsPage({ kind, path }: { kind: ArtifactKind; path: '/prompts' | 
   );
   const versions = (row: Summary) => (
     <>
-      <SafeText mono>{row.labels.latest}</SafeText> {row.draft && <Tag>{t.statuses.draft}</Tag>}{' '}
+      <SafeText mono>{row.labels.latest}</SafeText>{' '}
+      {row.draft && (
+        <Tag>
+          <SafeText>{`${t.statuses.draft} ${row.draft}`}</SafeText>
+        </Tag>
+      )}{' '}
       {row.versionCount > 1 && <Tag>{t.ofVersions(row.versionCount)}</Tag>}
     </>
   );
@@ -71,7 +76,7 @@ function ArtifactsPage({ kind, path }: { kind: ArtifactKind; path: '/prompts' | 
         columns={[
           { header: common.name, width: 220, wrap: true, cell: link },
           { header: t.description, secondary: true, cell: (row) => <SafeText>{row.description}</SafeText> },
-          { header: t.version, width: 220, cell: versions },
+          { header: t.version, width: 260, wrap: true, cell: versions },
           { header: t.labels, width: 200, secondary: true, cell: labels },
           { header: t.changed, width: 130, secondary: true, cell: (row) => <Time value={row.modified} /> },
         ]}

@@ -24,6 +24,7 @@ import { Table } from '@/ui/Table';
 import { Time } from '@/ui/Time';
 import { messages } from './messages';
 import type { Kind } from './presence';
+import { RESOURCE_POLL_MS } from './presence';
 
 type Query = QueryOf<'ai/resource'> & { kind: Kind; namespace: string };
 
@@ -44,7 +45,11 @@ export function ResourceDrawer({ query, onRemove, onClose }: Props) {
   const needs = useNeeds();
   const setParams = useSetParams<{ version: string }>();
   const { namespace } = query;
-  const found = useApi(call('GET', 'ai/resource', { query }), { live: inNamespace(namespace), keepPrevious: true });
+  const found = useApi(call('GET', 'ai/resource', { query }), {
+    live: inNamespace(namespace),
+    pollMs: RESOURCE_POLL_MS,
+    keepPrevious: true,
+  });
   return (
     <Drawer title={<SafeText limit={200}>{query.name}</SafeText>} namespace={namespace} onClose={onClose}>
       <Loaded query={found}>

@@ -18,6 +18,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Empty, NoMatch } from '@/ui/states';
 import { messages } from './messages';
 import type { Kind } from './presence';
+import { RESOURCE_POLL_MS } from './presence';
 import { type Removal, RemoveDialog, ResourceDrawer } from './ResourceDrawer';
 
 type Summary = Schema['AiResourceSummary'];
@@ -34,6 +35,7 @@ function ResourcesPage({ kind, path }: { kind: Kind; path: '/mcp-servers' | '/ag
   const [removal, setRemoval] = useState<Removal>();
   const list = usePagedList(call('GET', 'ai/resources', { query: { kind, namespace, search: text } }), {
     live: inNamespace(namespace),
+    pollMs: RESOURCE_POLL_MS,
   });
   const close = () => setParams({ name: undefined, version: undefined }, 'push');
   const remove = (chosen: Removal) => {

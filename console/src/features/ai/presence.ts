@@ -7,6 +7,9 @@ export type Kind = NonNullable<QueryOf<'ai/resources'>['kind']>;
 
 const GROUPS: Record<Kind, string> = { mcp: 'mcp-server-versions', agent: 'agent' };
 
+/** The events of MCP servers and agents are those of configurations and services, which their reader may not see. */
+export const RESOURCE_POLL_MS = 10_000;
+
 export function useHasAny(kind: Kind): boolean {
   const namespace = useNamespace();
   const { data } = useApi(call('GET', 'ai/resources', { query: { kind, namespace, limit: 1 } }), {

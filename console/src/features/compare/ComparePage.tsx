@@ -29,7 +29,7 @@ export function ComparePage() {
   const { otherNamespace, group, name } = params;
   const otherGroup = group || name ? params.otherGroup : undefined;
   const otherName = name && params.otherName;
-  const query = { namespace, group, name, otherNamespace, otherGroup, otherName };
+  const query = { namespace, group, name, otherNamespace, otherGroup, otherName, matchItems: true };
   const enabled = Boolean((otherNamespace && otherNamespace !== namespace) || otherGroup || otherName);
   const list = usePagedList(call('GET', 'compare', { query }), {
     enabled,

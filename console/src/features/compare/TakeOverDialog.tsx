@@ -1,5 +1,6 @@
 // Takes changes of one configuration over into another one, through the review.
 
+import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { call } from '@/api/client';
 import {
@@ -13,14 +14,17 @@ import {
   useConfiguration,
 } from '@/features/configuration/data';
 import { attributesOf } from '@/features/configuration/draft/attributes';
+import { readDraft } from '@/features/configuration/draft/storage';
+import { storeFirstDraft } from '@/features/configuration/draft/use-draft';
 import { AttributeChanges } from '@/features/configuration/review/AttributeChanges';
 import { ReviewDialog, usePublishedLabel, useSeen } from '@/features/configuration/review/ReviewDialog';
 import { useProcedure } from '@/features/configuration/review/use-procedure';
 import { useMessages } from '@/i18n/messages';
 import { useNamespaceName } from '@/session/namespace';
+import { Button } from '@/ui/Button';
 import { Dialog } from '@/ui/Dialog';
 import { SafeText } from '@/ui/SafeText';
-import { Loaded } from '@/ui/states';
+import { Banner, Loaded } from '@/ui/states';
 import { toast } from '@/ui/toast';
 import { ChangeChoices } from './ChangeChoices';
 import type { TakeOver } from './DifferenceTable';
@@ -95,7 +99,10 @@ function Review({ name, current, onClose, ...props }: Props) {
       foldsKeys={!isNew}
       notices={
         isNew ? (
-          <AttributeChanges before={undefined} after={attributesOf(source, type)} />
+          <>
+            <EditFirst name={name} source={source} note={note} />
+            <AttributeChanges before={undefined} after={attributesOf(source, type)} />
+          </>
         ) : (
           <ChangeChoices {...choices} />
         )
@@ -106,5 +113,27 @@ function Review({ name, current, onClose, ...props }: Props) {
       }}
       onClose={onClose}
     />
+  );
+}
+
+/** Opens the editor of the target with a copy of the source, or with the draft that the target has already. */
+function EditFirst({ name, source, note }: { name: Name; source: Configuration; note: string }) {
+  const t = useMessages(messages);
+  const navigate = useNavigate();
+  const [hasDraft] = useState(() => readDraft(name) !== undefined);
+  const edit = () => {
+    if (hasDraft || storeFirstDraft(name, source.content, { attributes: attributesOf(source, source.type), note }))
+      void navigate({ to: '/configuration', search: name });
+    else toast(t.noRoomForDraft, 'bad');
+  };
+  const button = (
+    <Button small onPress={edit}>
+      {hasDraft ? t.openDraft : t.editFirst}
+    </Button>
+  );
+  return (
+    <Banner tone="info" action={button}>
+      {t.copiesAll}
+    </Banner>
   );
 }

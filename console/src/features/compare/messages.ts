@@ -44,6 +44,10 @@ export const messages = defineMessages({
       'These keys cannot change alone, as when an alias shares its value. Tick the related keys too, or choose by line.',
     publish: 'Publish',
     done: (name: string) => `${name} is published`,
+    copiesAll: 'The whole file is copied, also the addresses and accounts of its source.',
+    editFirst: 'Edit first',
+    openDraft: 'Open your draft',
+    noRoomForDraft: 'The browser has no room for this draft.',
     sourceIsGone: 'The other configuration no longer exists.',
   },
   zh: {
@@ -86,6 +90,10 @@ export const messages = defineMessages({
     entangled: '这些键无法单独修改，例如别名与其他键共用值。请一并勾选相关的键，或改为按行选择。',
     publish: '发布',
     done: (name) => `已发布 ${name}`,
+    copiesAll: '将复制整个文件，包括来源环境的地址和账号。',
+    editFirst: '先编辑',
+    openDraft: '打开草稿',
+    noRoomForDraft: '浏览器没有足够空间保存此草稿。',
     sourceIsGone: '另一侧的配置已不存在。',
   },
 });

@@ -1,9 +1,11 @@
 // The gray releases of a configuration, each with its differences from the content for everybody.
+
 import { Link } from '@tanstack/react-router';
 import { ArrowUpToLine, FlaskConical, Pencil, Undo2 } from 'lucide-react';
 import { useState } from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
+import { useSession } from '@/session/session';
 import { shorten } from '@/text/visible';
 import { Button } from '@/ui/Button';
 import { SelectField } from '@/ui/fields';
@@ -48,12 +50,17 @@ export function GrayTab({ bench }: { bench: Workbench }) {
     if (!bench.gray && all.length <= 1) setParams({ tab: undefined, release: undefined });
     setEnding(undefined);
   };
+  const isRuled = Boolean(bench.requirements?.review || bench.requirements?.rollout);
+  // An administrator can override the rule in the review.
+  const { mayAdminister } = useSession();
   const none = (
     <Empty icon={FlaskConical} title={t.noGray}>
-      {t.noGrayText}
-      <Button needs={needs} disabled={!needs && !bench.canEdit} onPress={() => bench.begin({ audience: 'ips' })}>
-        {t.startGray}
-      </Button>
+      {isRuled ? t.grayIsRuledOut : t.noGrayText}
+      {(!isRuled || mayAdminister) && (
+        <Button needs={needs} disabled={!needs && !bench.canEdit} onPress={() => bench.begin({ audience: 'ips' })}>
+          {t.startGray}
+        </Button>
+      )}
     </Empty>
   );
   const details = (gray: Gray) => (

@@ -8,7 +8,7 @@ import { Button } from '@/ui/Button';
 import { Dialog } from '@/ui/Dialog';
 import { SelectField, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
-import { Banner, ErrorNotice } from '@/ui/states';
+import { ActionError, Banner } from '@/ui/states';
 import { messages } from './messages';
 
 export function CreateDialog({ namespace, onClose }: { namespace: string; onClose: () => void }) {
@@ -64,7 +64,7 @@ export function CreateDialog({ namespace, onClose }: { namespace: string; onClos
           </Link>
         </Banner>
       )}
-      {outcome instanceof Error && <ErrorNotice error={outcome} />}
+      {outcome instanceof Error && <ActionError error={outcome} />}
     </Dialog>
   );
 }

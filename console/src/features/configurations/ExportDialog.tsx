@@ -11,7 +11,7 @@ import { Dialog } from '@/ui/Dialog';
 import { commonMessages } from '@/ui/messages';
 import { Facts } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
-import { Banner, ErrorNotice } from '@/ui/states';
+import { ActionError, Banner } from '@/ui/states';
 import { messages } from './messages';
 import { NamedList } from './NamedList';
 
@@ -80,7 +80,7 @@ export function ExportDialog({ namespace, filters, chosen, onClose }: Props) {
       )}
       {ready ? <p className="muted">{t.exportText}</p> : <Banner tone="warning">{t.exportTooMany(MOST_CHOSEN)}</Banner>}
       {mayHaveSecrets && <Banner tone="warning">{t.exportLacksSecrets}</Banner>}
-      <ErrorNotice error={download.error} />
+      <ActionError error={download.error} />
     </Dialog>
   );
 }

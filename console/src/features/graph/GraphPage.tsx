@@ -1,4 +1,5 @@
 // Who subscribes to whom: in a whole namespace, or two hops around one service.
+
 import { Link, useSearch } from '@tanstack/react-router';
 import { Waypoints } from 'lucide-react';
 import { keyIn, useSetParams } from '@/app/url-state';
@@ -6,6 +7,7 @@ import { useMessages } from '@/i18n/messages';
 import { DEFAULT_GROUP, useNamespace } from '@/session/namespace';
 import { choicesOf, Segmented } from '@/ui/fields';
 import { nameKey, QualifiedName } from '@/ui/links';
+import { commonMessages } from '@/ui/messages';
 import { Page, Toolbar } from '@/ui/Page';
 import { Banner, Empty, Loaded, MissingNodes } from '@/ui/states';
 import { EdgeTable, useGraph } from './edges';
@@ -14,6 +16,7 @@ import { graphMessages } from './messages';
 
 export function GraphPage() {
   const t = useMessages(graphMessages);
+  const { noneAtOthers } = useMessages(commonMessages);
   const namespace = useNamespace();
   const search = useSearch({ from: '/graph' });
   const setParams = useSetParams<typeof search>();
@@ -58,7 +61,7 @@ export function GraphPage() {
           <>
             <MissingNodes missing={missing} />
             {truncated && <Banner tone="info">{t.cutEdges}</Banner>}
-            {edges.length === 0 && <Empty icon={Waypoints} title={t.none} />}
+            {edges.length === 0 && <Empty icon={Waypoints} title={missing.length > 0 ? noneAtOthers : t.none} />}
             {edges.length > 0 &&
               (view === 'table' ? (
                 <EdgeTable label={t.title} edges={edges} />

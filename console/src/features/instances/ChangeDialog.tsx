@@ -2,9 +2,7 @@
 
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
-import { useApi } from '@/api/query';
 import { Delivery } from '@/features/clients/Delivery';
-import { FallbackRule, Lending } from '@/features/fallbacks/rules';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort } from '@/text/address';
 import { ActionDialog } from '@/ui/ActionDialog';
@@ -13,11 +11,11 @@ import { Dialog } from '@/ui/Dialog';
 import { nameOf } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf } from '@/ui/shown';
-import { Banner } from '@/ui/states';
 import { toast } from '@/ui/toast';
 import { type Instance, keyOf } from './instance';
+import { LastInstances } from './LastInstances';
 import { instanceMessages } from './messages';
-import { namespaceOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
+import { namespacesOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
 import { type Change, useChangeForm } from './use-change-form';
 
 type Body = Schema['InstanceChange'];
@@ -52,11 +50,8 @@ export function ChangeDialog({ change, onDone, onClose, ...props }: Props) {
   const [service, ...others] = servicesOf(instances);
   const only = others.length === 0 ? service && nameOf(service) : undefined;
   const hides = change === 'disable' || change === 'quarantine';
-  const summary = useApi(call('GET', 'services', { query: { ...only } }), { enabled: hides && Boolean(only) }).data
-    ?.items[0];
-  const healthy = instances.filter(({ state }) => state === 'healthy').length;
   const what = instances.length === 1 && service ? hostAndPort(service) : t.instances(instances.length);
-  const frame = { title: <SafeText>{t.titles[change](what)}</SafeText>, namespace: namespaceOf(instances), onClose };
+  const frame = { title: <SafeText>{t.titles[change](what)}</SafeText>, namespace: namespacesOf(instances), onClose };
   if (isDone && only) {
     return (
       <Dialog
@@ -90,13 +85,7 @@ export function ChangeDialog({ change, onDone, onClose, ...props }: Props) {
     >
       <Targets instances={instances} />
       <p className="muted">{t.effects[change]}</p>
-      {hides && healthy > 0 && summary && summary.instances.healthy <= healthy && (
-        <>
-          <Banner tone="warning">{t.leavesNone}</Banner>
-          <FallbackRule service={nameOf(summary)} instances={summary.instances.total} />
-          <Lending service={nameOf(summary)} instances={summary.instances.total} />
-        </>
-      )}
+      {(hides || body?.weight === 0) && <LastInstances instances={instances} />}
       {fields}
     </ActionDialog>
   );

@@ -1,17 +1,12 @@
 // One instance: why it is in its state, its values as registered and as clients get them, and its history.
+
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { call } from '@/api/client';
 import { useApi } from '@/api/query';
 import { overrideMessages } from '@/features/overrides/messages';
-import {
-  EndButton,
-  EndOverrideDialog,
-  type Override,
-  OverrideKind,
-  overrideKey,
-  Until,
-} from '@/features/overrides/override';
+import { EndButton, EndOverrideDialog, OverrideKind, Until } from '@/features/overrides/override';
+import { type Override, overrideKey } from '@/features/overrides/override-key';
 import { EventFeed } from '@/features/timeline/EventFeed';
 import { useMessages } from '@/i18n/messages';
 import { atAddress } from '@/live/relevance';
@@ -26,14 +21,14 @@ import { Table } from '@/ui/Table';
 import { ActionButtons, useInstanceDialog } from './actions';
 import type { Instance, InstanceKey } from './instance';
 import { instanceMessages } from './messages';
-import { Why } from './Why';
+import { CHECK_POLL_MS, Why } from './Why';
 
 export function InstanceDrawer({ instance: key, onClose }: { instance: InstanceKey; onClose: () => void }) {
   const t = useMessages(instanceMessages);
   const common = useMessages(commonMessages);
   const { cluster, ...query } = key;
   const live = atAddress(key.ip);
-  const why = useApi(call('GET', 'why', { query }), { live });
+  const why = useApi(call('GET', 'why', { query }), { live, pollMs: CHECK_POLL_MS });
   const found = useApi(call('GET', 'instances', { query: key }), { live });
   const explanation = why.data?.items.find((item) => item.cluster === cluster);
   const instance = found.data?.items[0];

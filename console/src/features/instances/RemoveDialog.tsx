@@ -11,8 +11,9 @@ import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf } from '@/ui/shown';
 import { Banner } from '@/ui/states';
 import { type Instance, keyOf } from './instance';
+import { LastInstances } from './LastInstances';
 import { instanceMessages } from './messages';
-import { namespaceOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
+import { namespacesOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
 
 /** Each table asks all members. */
 const MOST_SERVICES_SHOWN = 5;
@@ -41,7 +42,7 @@ export function RemoveDialog({ onDone, onClose, ...props }: Props) {
           {t.removeTitle(first && instances.length === 1 ? hostAndPort(first) : t.instances(instances.length))}
         </SafeText>
       }
-      namespace={namespaceOf(instances)}
+      namespace={namespacesOf(instances)}
       confirm={common.remove}
       calls={
         obstacle
@@ -62,6 +63,7 @@ export function RemoveDialog({ onDone, onClose, ...props }: Props) {
     >
       <Targets instances={instances} />
       {obstacle ? <Banner tone="warning">{obstacle}</Banner> : <p className="muted">{t.removeHint}</p>}
+      {!obstacle && <LastInstances instances={instances} />}
       {servicesOf(instances)
         .slice(0, MOST_SERVICES_SHOWN)
         .map((service) => (

@@ -13,11 +13,16 @@ import { instanceMessages } from './messages';
 import { whyMessages } from './why-messages';
 import './instances.css';
 
+/** A failing health check can see something else without an event. */
+export const CHECK_POLL_MS = 15_000;
+
 export function Why({ explanation, children }: { explanation: Schema['InstanceExplanation']; children?: ReactNode }) {
   const t = useMessages(instanceMessages);
   const timeline = useMessages(timelineMessages);
   const why = useMessages(whyMessages);
-  const { state, cause, advice, called, since, until, reason, by, fetched = [] } = explanation;
+  const { state, cause, check, called, since, until, reason, by, fetched = [] } = explanation;
+  // An instance that responds does listen.
+  const advice = check?.type === 'status' ? 'checkClient' : explanation.advice;
   const author = cause !== 'registered' && authorOf(by);
   return (
     <div className={`why tone-${toneOf(state)}`}>
@@ -27,6 +32,7 @@ export function Why({ explanation, children }: { explanation: Schema['InstanceEx
       </div>
       <p>
         {cause === 'operator' && author ? <SafeText>{t.askedBy(author)}</SafeText> : timeline.explanations[cause]}{' '}
+        {check && (check.type === 'status' ? why.checkStatus(check.status) : why.checkFailures[check.type])}{' '}
         {reason && <SafeText>{`“${reason}”`}</SafeText>}{' '}
         {called && state !== 'up' && state !== 'orphaned' && why.calledAnyway}
       </p>

@@ -43,7 +43,8 @@ export const instanceMessages = defineMessages({
       disable:
         'Clients no longer get it. This ends when it deregisters, as in a graceful restart, or has been gone for a day. A quarantine outlasts restarts.',
       enable: 'Clients get it again. This also ends a quarantine.',
-      quarantine: 'Clients no longer get it, however often it registers again.',
+      quarantine:
+        'Clients no longer get it, however often it registers again. An instance at a new port or of another service on the same machine is not covered, and gets calls at once.',
       weight: 'Clients get this weight in place of the registered one. Dubbo ignores it. Others send nothing at 0.',
       metadata: 'These pairs are laid over the registered metadata.',
     },
@@ -56,7 +57,10 @@ export const instanceMessages = defineMessages({
     reason: 'Reason',
     reasonHint: 'Your colleagues see it under Overrides and in the timeline.',
     reset: 'Return to the registered value',
-    leavesNone: 'Afterwards the service has no healthy instance.',
+    leavesNone: 'Afterwards the service has no healthy instance to call.',
+    leavesNoneOf: 'Afterwards these services have no healthy instance to call:',
+    notChecked: (count: number) =>
+      `For ${plural(count, 'service')}, it is not checked whether a healthy instance remains.`,
     done: 'Done',
     save: 'Save',
     changed: (count: number) => `${plural(count, 'instance')} changed.`,
@@ -108,7 +112,8 @@ export const instanceMessages = defineMessages({
       disable:
         '客户端将不再获得它。实例注销（例如正常重启）或消失一天后，下线状态自动结束。如需在重启后继续生效，请使用隔离。',
       enable: '客户端将重新获得它，隔离也会同时解除。',
-      quarantine: '无论它重新注册多少次，客户端都不会获得它。',
+      quarantine:
+        '无论它重新注册多少次，客户端都不会获得它。同一机器上新端口或其他服务的实例不在隔离范围内，注册后会立即收到调用。',
       weight: '客户端将使用此权重而非注册值。Dubbo 会忽略此权重，其他客户端在权重为 0 时不再发送流量。',
       metadata: '这些键值会覆盖在注册的元数据之上。',
     },
@@ -121,7 +126,9 @@ export const instanceMessages = defineMessages({
     reason: '原因',
     reasonHint: '同事可在“人工干预”和时间线中看到。',
     reset: '恢复为注册值',
-    leavesNone: '操作后此服务将没有健康实例。',
+    leavesNone: '操作后此服务将没有可调用的健康实例。',
+    leavesNoneOf: '操作后以下服务将没有可调用的健康实例：',
+    notChecked: (count) => `有 ${formatNumber(count)} 个服务未检查是否还有健康实例。`,
     done: '完成',
     save: '保存',
     changed: (count) => `已变更 ${formatNumber(count)} 个实例。`,

@@ -21,11 +21,7 @@ export function servicesOf(instances: Instance[]): Instance[] {
   return [...new Map(instances.map((instance) => [nameKey(instance), instance])).values()];
 }
 
-/** The namespace, if all are in one. */
-export function namespaceOf(instances: Instance[]): string | undefined {
-  const namespaces = new Set(instances.map((instance) => instance.namespace));
-  return namespaces.size === 1 ? instances[0]?.namespace : undefined;
-}
+export const namespacesOf = (instances: Instance[]): string[] => instances.map(({ namespace }) => namespace);
 
 /** The instances as they are now. Those that are gone are left out. */
 export async function readAgain(instances: Instance[]): Promise<Instance[]> {

@@ -1,10 +1,12 @@
 // The fields of a change of instances. They begin with the overrides that the change replaces.
+
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { formatTime } from '@/i18n/time';
 import { mergePairs } from '@/text/merge-values';
 import { formatPairs, parsePairs } from '@/text/pairs';
-import { Checkbox, choicesOf, Segmented, TextField } from '@/ui/fields';
+import { DurationField } from '@/ui/DurationField';
+import { Checkbox, choicesOf, TextField } from '@/ui/fields';
 import { useForm } from '@/ui/form';
 import { MetadataField } from '@/ui/metadata';
 import type { Instance } from './instance';
@@ -12,7 +14,6 @@ import { instanceMessages } from './messages';
 
 export type Change = keyof typeof instanceMessages.en.actions;
 type Body = Schema['InstanceChange'];
-type Duration = keyof typeof instanceMessages.en.durations | 'kept';
 
 /** The value that all have. */
 const shared = <T,>(values: T[]) => (new Set(values).size === 1 ? values[0] : undefined);
@@ -25,13 +26,13 @@ function useFields(change: Change, instances: Instance[]) {
   const usual = change === 'quarantine' ? '10m' : 'open';
   // Who hides further instances chooses one end for all.
   const hidesMore = (change === 'disable' || change === 'quarantine') && replaced.length < instances.length;
-  const duration: Duration = hidesMore || replaced.length === 0 ? usual : hasEnd ? 'kept' : 'open';
+  const duration: string = hidesMore || replaced.length === 0 ? usual : hasEnd ? 'kept' : 'open';
   const form = useForm(
     {
       weight: String(shared(instances.map(({ effective }) => effective.weight)) ?? ''),
       pairs: formatPairs(laidOver),
       resets: false,
-      duration: duration as Duration,
+      duration,
       reason: (replaced.length === instances.length && shared(replaced.map(({ reason }) => reason))) || '',
     },
     { pairs: mergePairs },
@@ -45,6 +46,7 @@ function bodyOf(
 ): Body | undefined {
   if (change === 'enable') return { action: change };
   if (values.resets) return { action: change === 'weight' ? 'resetWeight' : 'resetMetadata' };
+  if (values.duration === '') return undefined;
   const keep: Schema['OverrideTerm'][] = [];
   if (values.duration === 'kept') keep.push('until');
   if (changes.reason === undefined && replaced.some(({ reason }) => reason)) keep.push('reason');
@@ -80,11 +82,7 @@ export function useChangeForm(change: Change, instances: Instance[]) {
             <TextField label={t.weight} type="number" min={0} max={10_000} step="any" {...bind('weight')} autoFocus />
           )}
           {change === 'metadata' && <MetadataField {...bind('pairs')} />}
-          <Segmented<Duration>
-            label={t.duration}
-            choices={[...kept, ...choicesOf(t.durations)]}
-            {...bind('duration')}
-          />
+          <DurationField label={t.duration} choices={[...kept, ...choicesOf(t.durations)]} {...bind('duration')} />
           {values.duration === 'kept' && <p className="field-hint">{end ? t.endsAt(end) : t.keepsEnds}</p>}
           <TextField
             label={t.reason}

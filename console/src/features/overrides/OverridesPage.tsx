@@ -20,7 +20,8 @@ import { Empty, NoMatch } from '@/ui/states';
 import type { Column } from '@/ui/Table';
 import { Time } from '@/ui/Time';
 import { overrideMessages } from './messages';
-import { EndButton, EndOverrideDialog, type Override, OverrideKind, overrideKey, Until } from './override';
+import { EndButton, EndOverrideDialog, OverrideKind, Until } from './override';
+import { type Override, overrideKey } from './override-key';
 
 export function OverridesPage() {
   const t = useMessages(overrideMessages);

@@ -26,16 +26,19 @@ export const overrideMessages = defineMessages({
     enable: 'Enable',
     endTitle: 'End the override',
     effects: {
-      disabled: 'Clients get the instance again.',
       enabled: 'The instance is hidden again, as its publisher wants.',
       weight: 'Clients get the registered weight again.',
       metadata: 'Clients get the registered metadata again.',
-      quarantine: 'Clients get the instance again.',
       guard: 'When all instances fall silent, clients get an empty list at once.',
       keptList: 'Clients get the real list now, which may be empty.',
     },
+    returns: (count: number): string =>
+      count === 1 ? 'Clients get the instance again.' : 'Clients get the instances again.',
+    noLongerHides: 'Afterwards this no longer hides an instance at the address.',
+    staysHidden: (addresses: string) =>
+      `Clients still do not get ${addresses}: another override hides it, or it is registered as disabled.`,
     ended: 'The override has ended.',
-    none: 'Clients see exactly what is registered',
+    none: 'This namespace has no overrides',
     noneHint: 'Disabled instances, weights, quarantines and guards appear here, with who set them and why.',
   },
   zh: {
@@ -62,16 +65,17 @@ export const overrideMessages = defineMessages({
     enable: '上线',
     endTitle: '结束干预',
     effects: {
-      disabled: '客户端将重新获得此实例。',
       enabled: '实例将按注册方的设置重新隐藏。',
       weight: '客户端将恢复使用注册时的权重。',
       metadata: '客户端将恢复使用注册时的元数据。',
-      quarantine: '客户端将重新获得此实例。',
       guard: '所有实例失联时，客户端将立即收到空列表。',
       keptList: '客户端将立即收到真实列表（可能为空）。',
     },
+    returns: (count) => (count === 1 ? '客户端将重新获得此实例。' : '客户端将重新获得这些实例。'),
+    noLongerHides: '结束后，此干预不再隐藏该地址上的实例。',
+    staysHidden: (addresses) => `客户端仍不会获得 ${addresses}：它还被其他干预隐藏，或注册时即为下线状态。`,
     ended: '干预已结束。',
-    none: '客户端看到的与注册内容完全一致',
+    none: '此命名空间没有人工干预',
     noneHint: '下线、权重、隔离和推空保护会连同操作人与原因显示在这里。',
   },
 });

@@ -1,7 +1,7 @@
 // One override: what it does, and the button that ends it.
 
 import { Ban, CircleCheck, CirclePause, Scale, Shield, ShieldAlert, Tags } from 'lucide-react';
-import { call, type Schema } from '@/api/client';
+import { call } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
 import { useMessages } from '@/i18n/messages';
 import { formatTime } from '@/i18n/time';
@@ -16,9 +16,9 @@ import { Facts } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf, useShown } from '@/ui/shown';
 import { Time } from '@/ui/Time';
+import { EndEffect } from './EndEffect';
 import { overrideMessages } from './messages';
-
-export type Override = Schema['OverrideInfo'];
+import { keyOf, type Override, overrideKey } from './override-key';
 
 const BADGES = {
   disabled: { tone: 'warning', icon: CirclePause },
@@ -29,20 +29,6 @@ const BADGES = {
   guard: { tone: 'neutral', icon: Shield },
   keptList: { tone: 'warning', icon: ShieldAlert },
 } as const;
-
-function keyOf({ namespace, group, name, ip, port, cluster, kind }: Override) {
-  return {
-    namespace,
-    group: group ?? undefined,
-    name: name ?? undefined,
-    ip: ip ?? undefined,
-    port: port ?? undefined,
-    cluster: cluster ?? undefined,
-    kind,
-  };
-}
-
-export const overrideKey = (override: Override) => JSON.stringify(keyOf(override));
 
 const textOf = (override: Override) =>
   override.weight ?? override.keepFor ?? (override.metadata && pairsLine(override.metadata));
@@ -96,8 +82,9 @@ export function EndOverrideDialog({ override: first, onClose }: { override: Over
   const common = useMessages(commonMessages);
   const text = useOverrideText();
   const key = keyOf(first);
+  const selector = { namespace: key.namespace, group: key.group, name: key.name };
   const read = async () => {
-    const query = { namespace: key.namespace, group: key.group, name: key.name, ip: key.ip, kind: [key.kind] };
+    const query = { ...selector, ip: key.ip, kind: [key.kind] };
     return (await fetchAll(call('GET', 'overrides', { query }))).find(
       (item) => overrideKey(item) === overrideKey(first),
     );
@@ -127,7 +114,11 @@ export function EndOverrideDialog({ override: first, onClose }: { override: Over
           [t.since, <Time value={override.since} />],
         ]}
       />
-      <p>{t.effects[override.kind]}</p>
+      {override.kind === 'disabled' || override.kind === 'quarantine' ? (
+        <EndEffect ending={[override]} query={{ ...selector, ip: key.ip ?? '' }} />
+      ) : (
+        <p>{t.effects[override.kind]}</p>
+      )}
     </ActionDialog>
   );
 }

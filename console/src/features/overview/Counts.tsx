@@ -6,8 +6,15 @@ import { formatNumber, useMessages } from '@/i18n/messages';
 import { StateBadge } from '@/ui/Badge';
 import { overviewMessages } from './messages';
 
-/** With `isPartial`, the clients of some node are not counted. */
-export function Counts({ counts, isPartial }: { counts: Schema['OverviewCounts']; isPartial: boolean }) {
+interface Props {
+  counts: Schema['OverviewCounts'];
+  /** The clients of some node are not counted. */
+  isPartial: boolean;
+  /** The counts are old, so they do not say that all is well. */
+  isStale: boolean;
+}
+
+export function Counts({ counts, isPartial, isStale }: Props) {
   const t = useMessages(overviewMessages);
   const { instances, nodes, nodesUp } = counts;
   const tile = (name: keyof typeof t.counts, to: string, value: string, note?: ReactNode) => (
@@ -24,7 +31,7 @@ export function Counts({ counts, isPartial }: { counts: Schema['OverviewCounts']
     ) : hidden > 0 ? (
       t.hidden(hidden)
     ) : (
-      instances.total > 0 && t.allHealthy
+      instances.total > 0 && !isStale && t.allHealthy
     );
   const atLeast = isPartial ? '≥ ' : '';
   return (
@@ -44,8 +51,8 @@ export function Counts({ counts, isPartial }: { counts: Schema['OverviewCounts']
         tile(
           'nodes',
           '/cluster',
-          `${nodesUp} / ${nodes}`,
-          nodesUp < nodes ? <StateBadge tone="bad">{t.away(nodes - nodesUp)}</StateBadge> : t.allUp,
+          `${isStale ? '?' : nodesUp} / ${nodes}`,
+          nodesUp < nodes ? <StateBadge tone="bad">{t.away(nodes - nodesUp)}</StateBadge> : !isStale && t.allUp,
         )}
     </div>
   );

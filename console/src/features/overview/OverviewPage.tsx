@@ -9,6 +9,7 @@ import { NoServiceYet } from '@/features/services/empty-states';
 import { EventFeed } from '@/features/timeline/EventFeed';
 import { useLatestEvents } from '@/features/timeline/latest-events';
 import { useMessages } from '@/i18n/messages';
+import { useIsNodeSilent } from '@/live/node-silence';
 import { inNamespace } from '@/live/relevance';
 import { useNamespace } from '@/session/namespace';
 import { Page, Section } from '@/ui/Page';
@@ -35,16 +36,19 @@ export function OverviewPage() {
   const everywhere = useApi(call('GET', 'overview', { query: { minutes: 0 } }), options);
   const here = useApi(call('GET', 'overview', { query: { namespace, minutes: range === '1h' ? 60 : 1_440 } }), options);
   const events = useLatestEvents({ namespace }, inNamespace(namespace));
+  const isSilent = useIsNodeSilent();
   const isNew = here.data?.counts.services === 0 && events.data?.length === 0;
   return (
     <Page title={t.title} namespace={namespace}>
-      <Loaded query={everywhere}>{(overview) => <Problems overview={overview} />}</Loaded>
+      <Loaded query={everywhere}>
+        {(overview) => <Problems overview={overview} isStale={isSilent || everywhere.isError} />}
+      </Loaded>
       <Notes notes={everywhere.data?.notes} />
       <Changes />
       <Loaded query={{ ...here, error: everywhere.error ? null : here.error }}>
         {({ counts, series, missing }) => (
           <>
-            <Counts counts={counts} isPartial={missing.length > 0} />
+            <Counts counts={counts} isPartial={missing.length > 0} isStale={isSilent || here.isError} />
             {isNew && <NoServiceYet />}
             {series && (
               <Suspense fallback={<Skeleton />}>

@@ -46,11 +46,12 @@ function linkOf(problem: Problem): LinkOptions {
   return { to: '/service', search: { ...subject, tab } };
 }
 
-export function Problems({ overview: { problems, problemsTotal, missing } }: { overview: Schema['Overview'] }) {
+export function Problems({ overview, isStale }: { overview: Schema['Overview']; isStale: boolean }) {
+  const { problems, problemsTotal, missing } = overview;
   const t = useMessages(overviewMessages);
   // Such a rollout is listed below, and no banner may say that all is well.
   const hasStoppedRollout = useRollouts().data?.some((rollout) => ['bad', 'warning'].includes(toneOf(rollout)));
-  if (problems.length === 0 && hasStoppedRollout) return <MissingNodes missing={missing} />;
+  if (problems.length === 0 && (hasStoppedRollout || isStale)) return <MissingNodes missing={missing} />;
   if (problems.length === 0) {
     return (
       <>

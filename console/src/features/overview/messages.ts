@@ -88,6 +88,8 @@ export const overviewMessages = defineMessages({
       auditLogFailing: () => 'writes audit entries to its process log. Check the disk, and keep that log',
       oldSettingsKept: () => 'has returned with old operator settings. Check whether removed ones are back',
       webhookFailing: () => 'fails to deliver events to a webhook. See “rollcall webhooks”',
+      nodeDrained: () => 'is drained, so it takes gRPC clients only while no other node does',
+      manyUnhealthy: (count: number) => `has ${plural(count, 'unhealthy instance')}, and at most as many healthy ones`,
       interfaceUnregistered: () => 'has subscribers, but only its application registers. That is enough for Dubbo 3',
     },
     details: {
@@ -215,6 +217,8 @@ export const overviewMessages = defineMessages({
       auditLogFailing: () => '将审计记录写入了进程日志。请检查磁盘并保留该日志',
       oldSettingsKept: () => '带着旧的运维设置重新加入。请检查已删除的设置是否重新出现',
       webhookFailing: () => '无法向 Webhook 投递事件。参见“rollcall webhooks”',
+      nodeDrained: () => '已排空，仅在其他节点都不可用时才接受 gRPC 客户端',
+      manyUnhealthy: (count) => `有 ${formatNumber(count)} 个不健康实例，不少于健康实例数`,
       interfaceUnregistered: () => '有订阅者，但只有应用级注册。Dubbo 3 可以正常调用',
     },
     details: {

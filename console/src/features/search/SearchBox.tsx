@@ -1,6 +1,7 @@
 // The one search box: pages, services, addresses, metadata, applications and configurations of all namespaces.
+
 import { type LinkOptions, useNavigate } from '@tanstack/react-router';
-import { type LucideIcon, Search } from 'lucide-react';
+import { Search } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { Button, Dialog, Modal, ModalOverlay } from 'react-aria-components';
 import { call, type Schema } from '@/api/client';
@@ -10,6 +11,7 @@ import { useNamespace, useNamespaceDetails, useNamespaceName } from '@/session/n
 import { Picker } from '@/ui/Picker';
 import { useShortcut } from '@/ui/shortcut';
 import { ErrorNotice, MissingNodes } from '@/ui/states';
+import { type OfferedPage, useAiDestinations } from './ai-destinations';
 import { type Destination, destinationOf, labelDestinations, obviousDestination, textSearch } from './destinations';
 import { searchMessages } from './messages';
 import './search.css';
@@ -18,7 +20,7 @@ const PAUSE_MS = 150;
 const LONGEST_QUERY = 256;
 
 interface Props {
-  pages: { to: LinkOptions['to']; label: string; icon: LucideIcon }[];
+  pages: OfferedPage[];
 }
 
 export function SearchBox({ pages }: Props) {
@@ -65,15 +67,16 @@ function Results({ pages, onLeave }: Props & { onLeave: () => void }) {
     enabled: q !== '' && mayConfigurations,
     live: false,
   });
+  const ai = useAiDestinations(pages, q);
   const result = q === text ? found.data : undefined;
-  const isSearching = text !== '' && (q !== text || found.isPending || filters.isLoading);
+  const isSearching = text !== '' && (q !== text || found.isPending || filters.isLoading || ai.pending);
 
   const obvious = obviousDestination(text, t);
   const matches = ({ label }: { label: string }) => label.toLowerCase().includes(text.toLowerCase());
   const hits = (result?.items ?? [])
     .toSorted((a, b) => Number(isElsewhere(a, namespace)) - Number(isElsewhere(b, namespace)))
     .map((hit) => destinationOf(hit, text, t, namespaceName))
-    .concat(labelDestinations(filters.data, text, t));
+    .concat(q === text ? ai.destinations : [], labelDestinations(filters.data, text, t));
   const byId = (result?.items ?? []).filter(
     (hit) => hit.kind === 'namespace' && hit.id.includes(text) && !hit.name.includes(text),
   );

@@ -7,7 +7,7 @@ import { useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
 import { Checkbox, TextField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
-import { Banner, ErrorNotice } from '@/ui/states';
+import { ActionError, Banner } from '@/ui/states';
 import { secretMessages } from './messages';
 
 /** Browsers offer to save a password in spite of `autocomplete="off"`, but not a one-time code. The rest is for password managers. */
@@ -78,7 +78,7 @@ export function AddVersion({ name }: { name: Name }) {
           {t.add}
         </Button>
       </div>
-      <ErrorNotice error={action.error} />
+      <ActionError error={action.error} />
       {added && <Outcome name={name} added={added} />}
     </form>
   );

@@ -7,7 +7,8 @@ import { useMessages } from '@/i18n/messages';
 import { formatTime } from '@/i18n/time';
 import { useSession } from '@/session/session';
 import { ActionDialog } from '@/ui/ActionDialog';
-import { choicesOf, Segmented } from '@/ui/fields';
+import { DurationField } from '@/ui/DurationField';
+import { choicesOf } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf, useShown } from '@/ui/shown';
 import { Banner, ErrorNotice, Skeleton } from '@/ui/states';
@@ -49,10 +50,10 @@ export function DrainDialog(props: Props): ReactNode {
   const { namespace, onClose } = props;
   const [drain, shown] = useShownDrain(props, null);
   const t = useMessages(siteMessages);
-  const [duration, setDuration] = useState<keyof typeof t.durations>('4h');
+  const [duration, setDuration] = useState('4h');
   const { data, error, retry } = usePreview(
     useMemo(
-      () => call('PUT', 'drain', { query: { namespace, dryRun: true }, body: { duration } }),
+      () => (duration ? call('PUT', 'drain', { query: { namespace, dryRun: true }, body: { duration } }) : undefined),
       [namespace, duration],
     ),
   );
@@ -69,9 +70,9 @@ export function DrainDialog(props: Props): ReactNode {
     >
       <p className="muted">{t.drainHint}</p>
       {drain && <p>{`${t.drainedUntil} ${formatTime(drain.until)}`}</p>}
-      <Segmented label={t.duration} value={duration} choices={choicesOf(t.durations)} onChange={setDuration} />
+      <DurationField label={t.duration} value={duration} choices={choicesOf(t.durations)} onChange={setDuration} />
       <ErrorNotice error={error ?? callsError} onRetry={retry} />
-      {data && calls ? <DryRun calls={calls} /> : !(error || callsError) && <Skeleton />}
+      {data && calls ? <DryRun calls={calls} /> : duration && !(error || callsError) && <Skeleton />}
     </ActionDialog>
   );
 }

@@ -6,7 +6,7 @@ import { fetchAll } from '@/api/paged-list';
 import { useMessages } from '@/i18n/messages';
 import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
-import { ErrorNotice } from '@/ui/states';
+import { ActionError } from '@/ui/states';
 import { toast } from '@/ui/toast';
 import { messages } from './messages';
 
@@ -50,7 +50,7 @@ export function TestButton({ name }: { name: string }) {
   };
   return (
     <>
-      <ErrorNotice error={action.error} />
+      <ActionError error={action.error} />
       <Button variant="primary" icon={Send} pending={action.pending} onPress={send}>
         {t.test}
       </Button>

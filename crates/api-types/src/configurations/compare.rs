@@ -25,6 +25,10 @@ pub struct CompareQuery {
     pub other_group: Option<String>,
     /// The right configuration. Needs `name`.
     pub other_name: Option<String>,
+    /// Matches the items of lists by what they are, as changed keys do, and not by their positions. An item that one side lacks is
+    /// then one difference.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub match_items: bool,
     /// The page.
     #[serde(flatten)]
     pub paging: Paging,
@@ -39,6 +43,7 @@ impl Default for CompareQuery {
             other_namespace: None,
             other_group: None,
             other_name: None,
+            match_items: false,
             paging: Paging::default(),
         }
     }

@@ -69,6 +69,9 @@ pub struct GrayRelease {
     pub tag: Option<String>,
     /// The IP addresses of its clients; empty for a release by tag.
     pub ips: Vec<String>,
+    /// The version with which it has begun. Edits keep it.
+    #[serde(default)]
+    pub first_version: Option<U64>,
     /// Its version and author.
     #[serde(flatten)]
     pub revision: Revision,

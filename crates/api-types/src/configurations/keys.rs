@@ -86,6 +86,22 @@ pub struct ChangedKeys {
     pub obstacle_before: Option<KeyObstacle>,
     /// Why the new values are not known. `keys` is empty then.
     pub obstacle_after: Option<KeyObstacle>,
+    /// The first 1,000 edits that have no effect. A history has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overridden: Vec<OverriddenKey>,
+}
+
+/// A new value that no application reads, because a later line sets the same key.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct OverriddenKey {
+    /// The key path.
+    pub path: String,
+    /// The line of the new value, counted from 1.
+    pub line: usize,
+    /// The line that counts.
+    pub winning_line: usize,
 }
 
 /// Names a key of a configuration.

@@ -26,6 +26,7 @@ pub use self::configuration::{
 pub use self::findings::{ContentFinding, ContentWarning, CutOffListeners, PlaceFault, SyntaxToken};
 pub use self::keys::{
     ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyHistoryQuery, KeyObstacle, KeyVersion,
+    OverriddenKey,
 };
 pub use self::list::{
     ConfigurationFilters, ConfigurationSummary, ConfigurationsPage, ConfigurationsQuery, MatchingLine,

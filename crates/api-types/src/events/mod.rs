@@ -13,8 +13,8 @@ pub use list::{EventFilter, EventPage, EventsQuery, Gap, GapReason, SubjectFilte
 pub use refusal::{RefusalInfo, RefusedRequest};
 pub use stream::{LAST_EVENT_ID, StreamMessage};
 pub use why::{
-    ExplainedState, Explanation, FetchedConfiguration, ForeignFetch, InstanceExplanation, ServiceExplanation,
-    WaitingSubscriber, WhyQuery,
+    CheckFailure, ExplainedState, Explanation, FetchedConfiguration, ForeignFetch, InstanceExplanation,
+    ServiceExplanation, WaitingSubscriber, WhyQuery,
 };
 
 use crate::{EventStream, Json, Nothing};

@@ -185,6 +185,9 @@ pub struct InstanceExplanation {
     /// The reason that the author has given, or the detail of the cause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// What its last failed health check has seen, for the first 25 instances that such checks have made unhealthy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckFailure>,
     /// When the override or the quarantine that hides it ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
@@ -196,6 +199,28 @@ pub struct InstanceExplanation {
     /// The changed configurations that its IP address has fetched in the five minutes before it failed, the newest first; 10 at most.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fetched: Vec<FetchedConfiguration>,
+}
+
+/// What a failed health check has seen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(tag = "type", rename_all = "camelCase")]
+pub enum CheckFailure {
+    /// No connection could be made, as to a closed port.
+    Refused,
+    /// No connection or no response came within 2 s.
+    NoResponse,
+    /// An HTTP response with another status than the expected one.
+    Status {
+        /// That status.
+        status: u16,
+    },
+    /// The host name has no address.
+    UnknownHost,
+    /// A failure of a later version.
+    #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
+    Other,
 }
 
 /// A change of a configuration that a listener has fetched.

@@ -274,6 +274,10 @@ pub enum ProblemKind {
     WebhookFailing,
     /// A note: nobody registers the Dubbo interface under this name, but it is mapped to an application.
     InterfaceUnregistered,
+    /// A note: the member is drained, so it sends its clients to the others.
+    NodeDrained,
+    /// A note: `count` instances of the service are unhealthy, which is at least as many as are healthy.
+    ManyUnhealthy,
     /// A kind of a later version.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]
@@ -309,6 +313,8 @@ impl ProblemKind {
                 | Self::OldSettingsKept
                 | Self::WebhookFailing
                 | Self::InterfaceUnregistered
+                | Self::NodeDrained
+                | Self::ManyUnhealthy
         )
     }
 }

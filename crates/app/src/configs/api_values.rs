@@ -176,6 +176,7 @@ pub(super) fn gray_release(release: &Release) -> GrayRelease {
     GrayRelease {
         tag,
         ips: list(ips).map(str::to_owned).collect(),
+        first_version: Some(U64(release.id)),
         revision: revision(release),
     }
 }

@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use rollcall_api_types::configurations::{
-    ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyObstacle,
+    ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyObstacle, OverriddenKey,
 };
 use rollcall_core::Limit;
-use rollcall_formats::differences::{ChangeCause, KeyChange, KeyChanges, Keys, KeysError, Typed};
+use rollcall_formats::differences::{
+    ChangeCause, KeyChange, KeyChanges, Keys, KeysError, OverriddenEdit, Typed,
+};
 use tokio::time::Instant;
 
 use super::Configurations;
@@ -30,11 +32,17 @@ impl Configurations {
         app.executor().node().limits().check(Limit::Message, longest)?;
         let compare = move || {
             let before = keys_of(kind_of(body.type_before.unwrap_or(body.kind)), &body.before);
-            between(
-                &before,
-                &keys_of(kind_of(body.kind), &body.after),
-                &mut |before, after| KeyChanges::between(before, after, Some(alignment_deadline())),
-            )
+            let after = keys_of(kind_of(body.kind), &body.after);
+            let mut changes = between(&before, &after, &mut |before, after| {
+                KeyChanges::between(before, after, Some(alignment_deadline()))
+            });
+            if let (Ok(before), Ok(after)) = (&before, &after) {
+                changes.overridden = OverriddenEdit::between(before, after)
+                    .into_iter()
+                    .map(overridden_key)
+                    .collect();
+            }
+            changes
         };
         Ok(app.scans().compare(compare).await)
     }
@@ -94,5 +102,18 @@ fn changed_key(change: KeyChange) -> ChangedKey {
         after: change.after,
         label: change.label,
         cause: change.cause.map(cause),
+    }
+}
+
+fn overridden_key(
+    OverriddenEdit {
+        path,
+        lines: [line, winning_line],
+    }: OverriddenEdit,
+) -> OverriddenKey {
+    OverriddenKey {
+        path,
+        line,
+        winning_line,
     }
 }

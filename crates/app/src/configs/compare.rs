@@ -13,7 +13,7 @@ use rollcall_configs::table::Table;
 use rollcall_consensus::parts::configurations::{Release, ReleaseKey};
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_core::{ConfigurationKey, NameRange};
-use rollcall_formats::differences::{self as by_content, Differences, Typed};
+use rollcall_formats::differences::{self as by_content, Differences, Items, Typed};
 use rollcall_node::Subject;
 use rollcall_node::rights::Scope;
 use tokio::time::Instant;
@@ -80,7 +80,7 @@ pub async fn page(
     let (deadline, mut items, mut n_differences) = (Instant::now() + PAGE_TIME, Vec::new(), 0);
     let mut rest = pairs.into_iter();
     while let Some(pair) = rest.next() {
-        let item = compared(app, sender, &pair).await?;
+        let item = compared(app, sender, &pair, query.match_items).await?;
         n_differences += item.differences.len();
         items.push(item);
         if rest.len() > 0
@@ -209,7 +209,12 @@ fn differing(
     (known.filter(differs).collect(), end)
 }
 
-async fn compared(app: &Application, sender: &Sender, pair: &[Side; 2]) -> Result<Comparison, RequestError> {
+async fn compared(
+    app: &Application,
+    sender: &Sender,
+    pair: &[Side; 2],
+    matches_items: bool,
+) -> Result<Comparison, RequestError> {
     let [left, right] = pair.each_ref().map(|(key, release)| ComparedSide {
         name: name_of(key),
         version: U64(release.as_ref().map_or(0, |release| release.version)),
@@ -234,7 +239,7 @@ async fn compared(app: &Application, sender: &Sender, pair: &[Side; 2]) -> Resul
             Differences::default(),
         ),
         [(a, Some(left)), (b, Some(right))] => {
-            let found = differences(app, (a, left), (b, right)).await?;
+            let found = differences(app, (a, left), (b, right), matches_items).await?;
             let by = if found.is_by_key() {
                 ComparedBy::Key
             } else {
@@ -279,6 +284,7 @@ async fn differences(
     app: &Application,
     left: (&ConfigurationKey, &Release),
     right: (&ConfigurationKey, &Release),
+    matches_items: bool,
 ) -> Result<Differences, RequestError> {
     let kinds = [left, right].map(|(key, release)| effective_kind(key.data_id(), &release.attributes));
     let configurations = app.configurations();
@@ -287,13 +293,17 @@ async fn differences(
         configurations.text(right.1.version).await?,
     ];
     let compare = move || {
-        let deadline = Instant::now() + PAGE_TIME;
+        let deadline = (Instant::now() + PAGE_TIME).into_std();
         let texts = texts.each_ref().map(|text| String::from_utf8_lossy(text));
-        let [left, right] = [0, 1].map(|side| Typed {
+        let sides = [0, 1].map(|side| Typed {
             kind: kinds[side],
             text: &texts[side],
         });
-        Differences::between(left, right, deadline.into_std())
+        let items = match matches_items {
+            true => Items::ByIdentity(Some(deadline)),
+            false => Items::ByPosition,
+        };
+        Differences::with_items(items, sides, deadline)
     };
     Ok(app.scans().compare(compare).await)
 }

@@ -1,5 +1,6 @@
 //! Converts between the types of the journal and those of the API, and decides who may see an event.
 
+use rollcall_ai::artifact::{ArtifactKind, manifest_group};
 use rollcall_api_types::events::{
     Cause, Event, EventAuthor, EventFilter, EventKind, EventSubject, EventValues, Gap, GapReason,
 };
@@ -58,6 +59,10 @@ pub(crate) fn filter(wanted: &EventFilter) -> Result<Filter, ApiError> {
 /// True when the caller may see the event.
 pub fn is_shown(scope: &Scope, record: &Record) -> bool {
     scope.shows(match &record.subject {
+        // The manifest of a prompt or a skill has its name, and changes with each of its versions and labels.
+        journal::Subject::Configuration(name, _) if is_manifest(name) && scope.shows(artifact(name)) => {
+            return true;
+        }
         journal::Subject::Instance { service, .. } | journal::Subject::Service(service) => Subject::Service {
             namespace: &service.namespace,
             group: &service.group,
@@ -71,6 +76,19 @@ pub fn is_shown(scope: &Scope, record: &Record) -> bool {
         },
         journal::Subject::Member(_) => Subject::Cluster,
     })
+}
+
+fn is_manifest(name: &Name) -> bool {
+    [ArtifactKind::Prompt, ArtifactKind::Skill]
+        .map(manifest_group)
+        .contains(&&*name.group)
+}
+
+fn artifact(manifest: &Name) -> Subject<'_> {
+    Subject::AiResource {
+        namespace: &manifest.namespace,
+        name: &manifest.name,
+    }
 }
 
 /// A cause in the API.

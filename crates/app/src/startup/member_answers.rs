@@ -42,6 +42,7 @@ const QUESTIONS: &[QuestionRow] = &[
     // Events.
     question_row::<EventSearch>(),
     question_row::<RefusalsHere>(),
+    question_row::<crate::why::checks::CheckFailuresHere>(),
     question_row::<crate::why::fetched::FetchesHere>(),
     question_row::<crate::why::neighbours::FetchersHere>(),
     // Configurations.

@@ -26,6 +26,7 @@ enum Check {
 const CHECKS: &[Check] = &[
     Check::Filtered(services_down),
     Check::Unfiltered(members_and_leader),
+    Check::Unfiltered(drained_members),
     Check::Unfiltered(pushes_off),
     Check::Unfiltered(unconfirmed_lists),
     Check::Unfiltered(refused_applications),
@@ -90,6 +91,15 @@ fn members_and_leader(reports: &Reports<'_>) -> Vec<Problem> {
         problems.retain(|problem| !survey.leaderless.contains(problem));
     }
     problems
+}
+
+fn drained_members(reports: &Reports<'_>) -> Vec<Problem> {
+    let exec = reports.asked.app.executor();
+    let members = exec.node().reports.members(exec.now()).into_iter();
+    let drained = members.filter(|member| exec.node().moves.is_member_drained(&member.address));
+    drained
+        .map(|member| Problem::at(&member.address, ProblemKind::NodeDrained))
+        .collect()
 }
 
 fn pushes_off(reports: &Reports<'_>) -> Vec<Problem> {

@@ -1,4 +1,5 @@
-//! Scans what each member knows in full: counts all of it, and finds the services without a usable instance.
+//! Scans what each member knows in full: counts all of it, and finds the services without a usable instance,
+//! or with many unhealthy ones.
 
 use std::cmp::Reverse;
 
@@ -27,6 +28,7 @@ pub(super) fn of_shared_data(
     let (node, scope) = (app.executor().node(), &sender.scope);
     let is_meant = |service: &ServiceKey| within.has(service) && scope.shows(service);
     let (mut counts, mut instances, mut down) = (OverviewCounts::default(), RowCounts::default(), Vec::new());
+    let mut notes = Vec::new();
     node.registry().services().each(|service| {
         let Some(status) = is_meant(&service.key)
             .then(|| service.status())
@@ -42,6 +44,12 @@ pub(super) fn of_shared_data(
                 service.key.clone(),
                 status.rows.total(),
             ));
+        } else if status.rows.unhealthy >= status.rows.healthy.max(1) && notes.len() < SENT_MAX {
+            notes.push(Problem {
+                subject: Some(names::name_of(&service.key)),
+                count: Some(status.rows.unhealthy),
+                ..Problem::new(ProblemKind::ManyUnhealthy)
+            });
         }
     });
     // Deregistering is the usual way to fall back. Losses are found in the journal.
@@ -57,7 +65,7 @@ pub(super) fn of_shared_data(
             count: Some(n_instances),
             ..no_healthy_instance(node, &service)
         });
-    let mut problems: Vec<_> = down.collect();
+    let mut problems: Vec<_> = down.chain(notes).collect();
     let kept = node.registry().held_lists().held_services().into_iter();
     problems.extend(
         kept.filter(|(_, service)| is_meant(service))

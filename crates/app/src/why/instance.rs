@@ -97,6 +97,7 @@ impl Evidence<'_> {
             since: entered.map(|event| event.time),
             by: entered.and_then(|event| event.by.clone()),
             reason: entered.and_then(|event| event.reason.clone()),
+            check: None,
             until: None,
             node: entered.and_then(|event| event.node.clone()),
             events: own.take(EVENTS_EACH).cloned().collect(),

@@ -1,5 +1,6 @@
 //! Explains the state of instances from the registry, and its cause from the history and the refusals.
 
+pub(crate) mod checks;
 pub(crate) mod fetched;
 mod instance;
 pub(crate) mod neighbours;
@@ -95,8 +96,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         items.truncate(limit.get());
         service::mark_called(node, &mut items, now);
         let is_open = |refusal: &&RefusalInfo| evidence.is_open(refusal, Time(now.wall.0));
-        let open = refusals.iter().filter(is_open);
-        let refusals: Vec<_> = open.take(MAX_REFUSALS).cloned().collect();
+        let refusals = Vec::from_iter(refusals.iter().filter(is_open).take(MAX_REFUSALS).cloned());
         let named = (items.iter().map(|item| &item.service))
             .chain(waiting.items.iter().map(|subscriber| &subscriber.service))
             .chain(refusals.iter().map(|refusal| &refusal.service));
@@ -113,6 +113,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         (items, total, services, refusals)
     });
     let (mut items, total, services, refusals) = explaining.await;
+    checks::add(app, sender, &mut items).await;
     fetched::add(app, sender, &mut items).await;
     Ok(Explanation {
         fetched_by_others: neighbours::foreign_fetches(app, sender, &mut items).await,

@@ -81,8 +81,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or("a member");
     let name = problem.subject.as_ref().map(short_name).unwrap_or_default();
     let message = problem.message.as_deref().unwrap_or_default();
-    let aside = problem.message.as_ref().map(|text| format!(" ({text})"));
-    let aside = aside.unwrap_or_default();
+    let aside = String::from_iter(problem.message.iter().map(|text| format!(" ({text})")));
     let until = problem.until.map(exact).unwrap_or_default();
     let count = problem.count.unwrap_or_default();
     let [items, versions, callers] = ["item", "version", "subscriber"].map(|noun| counted(count, noun));
@@ -153,6 +152,8 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::OldSettingsKept => format!("{node} has returned with old operator settings"),
         Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook{aside}"),
         Kind::InterfaceUnregistered => format!("{name} has {callers}, but only its application registers"),
+        Kind::NodeDrained => format!("{node} is drained"),
+        Kind::ManyUnhealthy => format!("at least half of the instances of {name} are unhealthy"),
         Kind::Other => "one that only a newer release knows".into(),
     }
 }
@@ -162,6 +163,9 @@ fn advice_on_instances(problem: &Problem, subject: &str) -> String {
     let or_dismiss = format!("{why}, or run `rollcall dismiss {subject}`");
     match problem.detail {
         _ if problem.kind == Kind::KeptList => why,
+        _ if problem.kind == Kind::InterfaceUnregistered => {
+            format!("That is enough for Dubbo 3. {or_dismiss}")
+        }
         _ if problem.unregistered => or_dismiss,
         Some(Lost) => format!("The last one went without a deregistration. {or_dismiss}"),
         Some(Protected) => format!("Its protection threshold lets clients call the unhealthy ones. {why}"),
@@ -244,9 +248,8 @@ fn advice(problem: &Problem) -> String {
         Kind::AuditLogFailing => "Check the disk, and keep that log".into(),
         Kind::OldSettingsKept => "Check whether removed overrides or namespaces are back".into(),
         Kind::WebhookFailing => "See `rollcall webhooks`".into(),
-        Kind::InterfaceUnregistered => format!(
-            "That is enough for Dubbo 3. See `rollcall why {subject}`, or run `rollcall dismiss {subject}`"
-        ),
+        Kind::InterfaceUnregistered | Kind::ManyUnhealthy => advice_on_instances(problem, &subject),
+        Kind::NodeDrained => format!("It avoids gRPC clients. `rollcall drain {node} --undo` ends that"),
         Kind::Other => "See `rollcall --version`".into(),
     }
 }

@@ -1,6 +1,6 @@
 //! The cause of the state of an instance, and the advice, in words.
 
-use rollcall_api_types::events::{Advice, Cause, ExplainedState, InstanceExplanation};
+use rollcall_api_types::events::{Advice, Cause, CheckFailure, ExplainedState, InstanceExplanation};
 use rollcall_core::model::host;
 use rollcall_core::model::host_port::join;
 
@@ -10,6 +10,17 @@ use crate::naming::selection::{arguments_for, quoted};
 fn node_of(instance: &InstanceExplanation) -> String {
     let node = instance.node.as_ref();
     node.map_or_else(|| "its node".into(), |node| format!("node {node}"))
+}
+
+/// A further sentence, or nothing.
+fn seen_by_check(instance: &InstanceExplanation) -> String {
+    match instance.check {
+        Some(CheckFailure::Refused) => " It cannot connect.".into(),
+        Some(CheckFailure::NoResponse) => " It gets no response.".into(),
+        Some(CheckFailure::Status { status }) => format!(" It gets the status {status}."),
+        Some(CheckFailure::UnknownHost) => " The host name has no address.".into(),
+        Some(CheckFailure::Other) | None => String::new(),
+    }
 }
 
 /// Why the instance is in its state, in whole sentences.
@@ -47,7 +58,7 @@ pub(super) fn cause(instance: &InstanceExplanation) -> String {
         (_, Cause::BeatsStopped) => "Its heartbeats have stopped.".into(),
         (Up, Cause::BeatsResumed) => "Its heartbeats have come back.".into(),
         (Up, Cause::Probe) => "Its health check succeeds.".into(),
-        (_, Cause::Probe) => format!("The health check from {node} fails."),
+        (_, Cause::Probe) => format!("The health check from {node} fails.{}", seen_by_check(instance)),
         (_, Cause::Registered) => format!("It was registered{by} at {node}."),
         (Gone, Cause::Operator) => format!("It was removed{by}, with a command of operators."),
         (_, Cause::Operator) => format!("It was changed{by}."),
@@ -88,6 +99,7 @@ pub(super) fn advice(instance: &InstanceExplanation) -> Option<String> {
         Advice::CheckCrash => format!("check whether the process at {ip} has crashed or was killed, or a proxy has dropped the connection."),
         Advice::CheckHang => format!("check whether the process at {ip} hangs, as in a long GC pause, or its machine or network is down."),
         Advice::CheckHeartbeats => format!("check that the process at {ip} runs, and that it reaches the nodes over HTTP."),
+        Advice::CheckPort if matches!(instance.check, Some(CheckFailure::Status { .. })) => check_client,
         Advice::CheckPort if host::ip_of(ip).is_none() => format!("check that the nodes can look up the name {ip}, that {address} listens, and that they can reach it."),
         Advice::CheckPort => format!("check that {address} listens, and that the nodes can reach it."),
         Advice::CheckServerList => format!("check that the application at {ip} runs, and that it has the addresses of all nodes."),

@@ -86,10 +86,11 @@ impl<'a> Step<'a> {
 }
 
 /// How the items of lists are matched.
-#[derive(Clone, Copy)]
-pub(super) enum Items {
+#[derive(Clone, Copy, Debug)]
+pub enum Items {
+    /// The first with the first.
     ByPosition,
-    /// After this time, items that stay may count as removed and added.
+    /// By their names and values. After this time, items that stay may count as removed and added.
     ByIdentity(Option<Instant>),
 }
 

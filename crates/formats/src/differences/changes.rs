@@ -1,11 +1,12 @@
 //! The keys that an edit changes, with their old and new values.
 
+use std::collections::HashSet;
 use std::time::Instant;
 
 use super::alignment::{Items, Step, StepKind, each_step};
 use super::document::{Document, Part};
 use super::keys::Keys;
-use super::listing::{Listing, WIDTH, cut_around_difference, shown};
+use super::listing::{LISTED, Listing, WIDTH, cut_around_difference, shown};
 use super::pairing::pair_documents;
 use super::paths::in_document;
 use crate::line_search::cut;
@@ -100,5 +101,45 @@ impl KeyChanges {
             count: listing.count,
             listed: Vec::from_iter(listing.first().map(|step| KeyChange::of(&step, texts))),
         }
+    }
+}
+
+/// A new value that no application reads, because a later line sets the same key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OverriddenEdit {
+    /// The path in the new text.
+    pub path: String,
+    /// The line without an effect, and the one that counts.
+    pub lines: [usize; 2],
+}
+
+impl OverriddenEdit {
+    /// The first 1,000 that `after` has.
+    pub fn between(before: &Keys, after: &Keys) -> Vec<OverriddenEdit> {
+        let documents = after.documents().iter().enumerate();
+        let overridden =
+            documents.flat_map(|(index, it)| it.overridden.iter().map(move |value| (index, it, value)));
+        let mut overridden = overridden.peekable();
+        if overridden.peek().is_none() {
+            return Vec::new();
+        }
+        let old = before
+            .documents()
+            .iter()
+            .flat_map(|it| it.values.iter().chain(&it.overridden));
+        let old: HashSet<_> = old.map(|value| (&value.path, &value.text)).collect();
+        let edited = overridden.filter(|(_, _, value)| !old.contains(&(&value.path, &value.text)));
+        let edits = edited.filter_map(|(index, document, value)| {
+            let at = document
+                .values
+                .binary_search_by(|it| it.path.cmp(&value.path))
+                .ok()?;
+            let winner = document.values.get(at).filter(|winner| !winner.reads_as(value))?;
+            Some(OverriddenEdit {
+                path: cut(&in_document(index, &value.path), 0, WIDTH),
+                lines: [value.line, winner.line],
+            })
+        });
+        edits.take(LISTED).collect()
     }
 }

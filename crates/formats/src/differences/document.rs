@@ -61,6 +61,8 @@ pub(super) struct Document {
     /// Where its first key stands.
     pub(super) line: usize,
     pub(super) repetition: Option<Repetition>,
+    /// The values that a later one with the same path overrides.
+    pub(super) overridden: Vec<Value>,
 }
 
 impl Document {
@@ -69,11 +71,12 @@ impl Document {
         profile: String::new(),
         line: 1,
         repetition: None,
+        overridden: Vec::new(),
     };
 
     /// Of two values with one path, the later one counts.
     pub(super) fn new(mut values: Vec<Value>, line: usize) -> Document {
-        let mut repetition = None;
+        let (mut repetition, mut overridden) = (None, Vec::new());
         values.sort_by(|a, b| a.path.cmp(&b.path));
         values.dedup_by(|later, earlier| {
             let is_repeated = later.path == earlier.path;
@@ -82,6 +85,7 @@ impl Document {
                     path: later.path.clone(),
                     lines: [earlier.line, later.line],
                 });
+                overridden.push(earlier.clone());
                 std::mem::swap(later, earlier);
             }
             is_repeated
@@ -94,6 +98,7 @@ impl Document {
             values,
             line,
             repetition,
+            overridden,
         }
     }
 

@@ -306,7 +306,7 @@ fn a_history_knows_other_spellings() {
 fn a_comparison_names_both_items_of_a_position() {
     let left = keys("yaml", "routes:\n- {id: pay, uri: a}\n- {id: cart, uri: b}\n");
     let right = keys("yaml", "routes:\n- {id: pay, uri: c}\n- {id: new, uri: b}\n");
-    let labels = by_key([&left, &right]).labels;
+    let labels = by_key([&left, &right], Items::ByPosition).labels;
     assert_eq!(
         Vec::from_iter(labels.into_iter().flat_map(|(label, _)| label)),
         ["route pay", "route cart against route new"]

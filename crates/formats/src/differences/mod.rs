@@ -39,8 +39,9 @@ use std::time::Instant;
 
 use rollcall_platform::files::saved_file::plain;
 
-use self::alignment::{Items, Step, each_step};
-pub use self::changes::{ChangeCause, KeyChange, KeyChanges};
+pub use self::alignment::Items;
+use self::alignment::{Step, each_step};
+pub use self::changes::{ChangeCause, KeyChange, KeyChanges, OverriddenEdit};
 pub use self::keys::{Keys, KeysError};
 pub use self::listing::cut_around_difference;
 use self::listing::{LISTED, Listing, WIDTH, shown};
@@ -100,9 +101,14 @@ impl Differences {
     /// Documents are matched by their profiles, and items by their positions. A path has the number of its document on the
     /// left, unless only the right side has the key.
     pub fn between(left: Typed<'_>, right: Typed<'_>, deadline: Instant) -> Differences {
+        Differences::with_items(Items::ByPosition, [left, right], deadline)
+    }
+
+    /// The same, with this way to match the items of lists.
+    pub fn with_items(items: Items, [left, right]: [Typed<'_>; 2], deadline: Instant) -> Differences {
         let read = |text: Typed<'_>| keys::read(text.kind, &keys::as_read(text));
         match read(left).and_then(|left| Ok((left, read(right)?))) {
-            Ok((left, right)) => by_key([&left, &right]),
+            Ok((left, right)) => by_key([&left, &right], items),
             Err(obstacle) => Differences {
                 obstacle: Some(obstacle),
                 ..by_line(&plain(left.text), &plain(right.text), deadline)
@@ -129,7 +135,7 @@ impl Differences {
     }
 }
 
-fn by_key(texts: [&Keys; 2]) -> Differences {
+fn by_key(texts: [&Keys; 2], items: Items) -> Differences {
     let place_of = |step: &Step<'_>| {
         let side = usize::from(step.parts[0].is_none());
         (side, step.documents[side].unwrap_or_default())
@@ -137,7 +143,7 @@ fn by_key(texts: [&Keys; 2]) -> Differences {
     let path_of = |step: &Step<'_>| in_document(place_of(step).1, step.shown().1.path());
     let counterparts = pair_documents(texts[0].documents(), texts[1].documents());
     let mut listing = Listing::default();
-    each_step(texts, &counterparts, Items::ByPosition, &mut |step| {
+    each_step(texts, &counterparts, items, &mut |step| {
         listing.add((0, path_of(&step)), step);
     });
     let (count, mut all) = (listing.count, Differences::default());

@@ -301,7 +301,7 @@ pub(super) fn line_end(text: &str, offset: usize) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Keys, by_key, take_over};
+    use super::super::{Items, Keys, by_key, take_over};
     use super::*;
 
     fn taken(kind: &str, target: &str, source: &str, paths: &[&str]) -> Option<String> {
@@ -360,7 +360,7 @@ mod tests {
             ),
         ] {
             let [ours, theirs] = [left, right].map(|text| Keys::of(Typed { kind, text }).unwrap());
-            let listed = by_key([&ours, &theirs]).listed;
+            let listed = by_key([&ours, &theirs], Items::ByPosition).listed;
             let all: Vec<_> = listed.iter().filter_map(|one| one.path.as_deref()).collect();
             assert!(all.len() >= 4);
             for choice in 0..1_u32 << all.len() {

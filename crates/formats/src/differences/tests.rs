@@ -17,6 +17,49 @@ fn between((left_kind, left): (&str, &str), (kind, text): (&str, &str)) -> Diffe
     )
 }
 
+#[test]
+fn with_matched_items_a_missing_route_is_one_difference() {
+    let text =
+        |ids: &[&str]| String::from_iter(ids.iter().map(|id| format!("- id: {id}\n  uri: lb://{id}\n")));
+    let texts =
+        [text(&["user", "cart", "pay"]), text(&["cart", "pay"])].map(|items| format!("routes:\n{items}"));
+    let sides = texts.each_ref().map(|text| Typed { kind: "yaml", text });
+    #[allow(clippy::disallowed_methods)] // Only lines have a deadline here.
+    let found = Differences::with_items(Items::ByIdentity(None), sides, Instant::now());
+    let missing = Difference {
+        path: Some("routes[0]".into()),
+        left: Some(("id: user\nuri: lb://user".into(), 2)),
+        right: None,
+    };
+    assert_eq!((found.count, found.listed), (1, vec![missing]));
+}
+
+#[test]
+fn only_a_new_value_that_a_later_line_overrides_is_an_edit_without_effect() {
+    let lines = |before, after| {
+        let [before, after] = [before, after].map(|text| {
+            Keys::of(Typed {
+                kind: "properties",
+                text,
+            })
+            .unwrap()
+        });
+        Vec::from_iter(
+            OverriddenEdit::between(&before, &after)
+                .iter()
+                .map(|edit| edit.lines),
+        )
+    };
+    assert_eq!(lines("a=1\nb=1\na=2", "a=3\nb=2\na=2"), [[1, 3]]);
+    for (before, after) in [
+        ("a=1\na=2", "a=1\na=3"),
+        ("a=1", "a=1\na=2"),
+        ("a=1\na=2", "a=3\na=3"),
+    ] {
+        assert!(lines(before, after).is_empty(), "{after}");
+    }
+}
+
 /// Each difference as `path left@line right@line`, with `-` for what is missing.
 fn shown(left: (&str, &str), right: (&str, &str)) -> Vec<String> {
     let side = |place: Option<Place>| place.map_or("-".into(), |(text, line)| format!("{text}@{line}"));

@@ -23,7 +23,7 @@ use crate::error::NodeError;
 use crate::memory::Memory;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
-use crate::persistent::probes::{Probe, Probes, Verdict};
+use crate::persistent::probes::{Probe, ProbeFailure, Probes, Verdict};
 use crate::turn::Turn;
 use crate::unready_reason::UnreadyReason;
 
@@ -316,6 +316,11 @@ impl Persistent {
             registry.because(Cause::Probe, turn, |turn| registry.set_record(&key, health, turn));
         }
         turn.wake();
+    }
+
+    /// What the last failed probe of an instance has seen, if this member probes it.
+    pub fn last_failure(&self, service: &ServiceKey, row: &RowKey) -> Option<ProbeFailure> {
+        self.probes.lock().last_failure(service, row)
     }
 
     fn row_at(&self, service: &ServiceKey, address: &Address) -> Option<RowKey> {

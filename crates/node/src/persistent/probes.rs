@@ -43,23 +43,47 @@ pub enum Verdict {
     /// The instance answers.
     Healthy,
     /// The instance does not answer, or answers that it is not well.
-    Unhealthy,
-    /// The instance refuses connections. It counts as unhealthy at once.
-    Refused,
+    Failed(ProbeFailure),
     /// Nobody probes this instance: its cluster has no checks, or its address may not be probed.
     Unchecked,
     /// The lookup of the instance's host name is late. The health stays as it is.
     Skipped,
 }
 
+/// What a failed probe has seen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ProbeFailure {
+    /// The connection was refused.
+    Refused,
+    /// No connection or no response came in time.
+    NoResponse,
+    /// An HTTP response with another status than the expected one.
+    Status(u16),
+    /// The host name has no address.
+    UnknownHost,
+}
+
 impl Verdict {
-    const ALL: [(Verdict, &str); 5] = [
-        (Verdict::Healthy, "healthy"),
-        (Verdict::Unhealthy, "unhealthy"),
-        (Verdict::Refused, "refused"),
-        (Verdict::Unchecked, "unchecked"),
-        (Verdict::Skipped, "skipped"),
-    ];
+    /// The labels of the metric, by [`Verdict::number`].
+    const NAMES: [&str; 5] = ["healthy", "unhealthy", "refused", "unchecked", "skipped"];
+
+    /// True when the instance counts as unhealthy at once. With the status 302 or 503, the server may only be busy.
+    pub fn is_refusal(self) -> bool {
+        match self {
+            Verdict::Failed(ProbeFailure::Status(status)) => !matches!(status, 302 | 503),
+            verdict => verdict == Verdict::Failed(ProbeFailure::Refused),
+        }
+    }
+
+    fn number(self) -> usize {
+        match self {
+            Verdict::Healthy => 0,
+            Verdict::Failed(_) if self.is_refusal() => 2,
+            Verdict::Failed(_) => 1,
+            Verdict::Unchecked => 3,
+            Verdict::Skipped => 4,
+        }
+    }
 }
 
 type Key = (ServiceKey, RowKey);
@@ -86,6 +110,8 @@ struct Target {
     n_contradictions: u8,
     /// True after a result that was not [`Verdict::Unchecked`].
     was_checked: bool,
+    /// What the last failed probe has seen.
+    last_failure: Option<ProbeFailure>,
 }
 
 impl Probes {
@@ -126,6 +152,7 @@ impl Probes {
             is_running: false,
             n_contradictions: 0,
             was_checked: false,
+            last_failure: None,
         };
         self.targets.insert(key, target);
     }
@@ -174,6 +201,11 @@ impl Probes {
         due
     }
 
+    /// What the last failed probe of an instance has seen.
+    pub(super) fn last_failure(&self, service: &ServiceKey, row: &RowKey) -> Option<ProbeFailure> {
+        self.targets.get(&(service.clone(), row.clone()))?.last_failure
+    }
+
     /// Time of the next probe.
     pub(super) fn next_due(&self) -> Option<Millis> {
         self.schedule.first().map(|(due, _)| *due)
@@ -189,10 +221,13 @@ impl Probes {
         now: Millis,
     ) -> bool {
         let key = (service.clone(), row.clone());
-        self.results[verdict as usize].add();
+        self.results[verdict.number()].add();
         let Some(target) = self.targets.get_mut(&key) else {
             return false;
         };
+        if let Verdict::Failed(failure) = verdict {
+            target.last_failure = Some(failure);
+        }
         let flips = match verdict {
             // An instance whose checks were switched off would stay unhealthy for ever.
             Verdict::Unchecked => std::mem::take(&mut target.was_checked) && !is_healthy,
@@ -204,7 +239,7 @@ impl Probes {
                 } else {
                     target.n_contradictions += 1;
                 }
-                target.n_contradictions >= NEEDED || (verdict == Verdict::Refused && is_healthy)
+                target.n_contradictions >= NEEDED || (verdict.is_refusal() && is_healthy)
             }
         };
         if flips {
@@ -245,10 +280,10 @@ impl Probes {
             "Probes of persistent instances without a result yet",
             self.n_running,
         );
-        let results = Verdict::ALL.iter().map(|(verdict, name)| {
-            let count = Value::Counter(self.results[*verdict as usize].get());
-            (SmolStr::new_static(name), count)
-        });
+        let results = Verdict::NAMES
+            .iter()
+            .zip(&self.results)
+            .map(|(name, count)| (SmolStr::new_static(name), Value::Counter(count.get())));
         out.labelled(
             "rollcall_probe_results",
             "Results of probes of persistent instances",
@@ -271,6 +306,9 @@ fn spread((service, row): &Key, now: Millis) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SILENT: Verdict = Verdict::Failed(ProbeFailure::NoResponse);
+    const REFUSED: Verdict = Verdict::Failed(ProbeFailure::Refused);
 
     fn key(n: u8) -> Key {
         let row = RowKey {
@@ -300,25 +338,25 @@ mod tests {
     #[test]
     fn three_results_in_a_row_change_the_health_and_a_refusal_at_once() {
         let (mut probes, mut now) = with_one();
-        assert!(!probe(&mut probes, &mut now, Verdict::Unhealthy, true));
+        assert!(!probe(&mut probes, &mut now, SILENT, true));
         assert_eq!(
             probes.next_due(),
             Some(now + RECHECK_INTERVAL),
             "looks again soon"
         );
-        assert!(!probe(&mut probes, &mut now, Verdict::Unhealthy, true));
+        assert!(!probe(&mut probes, &mut now, SILENT, true));
         assert!(
             !probe(&mut probes, &mut now, Verdict::Healthy, true),
             "begins anew"
         );
         for flips in [false, false, true] {
-            assert_eq!(probe(&mut probes, &mut now, Verdict::Unhealthy, true), flips);
+            assert_eq!(probe(&mut probes, &mut now, SILENT, true), flips);
         }
         for flips in [false, false, true] {
             assert_eq!(probe(&mut probes, &mut now, Verdict::Healthy, false), flips);
         }
-        assert!(probe(&mut probes, &mut now, Verdict::Refused, true));
-        assert!(!probe(&mut probes, &mut now, Verdict::Refused, false));
+        assert!(probe(&mut probes, &mut now, REFUSED, true));
+        assert!(!probe(&mut probes, &mut now, REFUSED, false));
         let wait = probes.next_due().unwrap().since(now);
         assert!((Millis(4_000)..Millis(6_000)).contains(&wait), "{wait:?}");
     }
@@ -327,7 +365,7 @@ mod tests {
     fn switching_checks_off_heals_only_what_checks_have_marked() {
         let (mut probes, mut now) = with_one();
         assert!(!probe(&mut probes, &mut now, Verdict::Unchecked, false));
-        assert!(probe(&mut probes, &mut now, Verdict::Refused, true));
+        assert!(probe(&mut probes, &mut now, REFUSED, true));
         assert!(probe(&mut probes, &mut now, Verdict::Unchecked, false));
         assert!(
             !probe(&mut probes, &mut now, Verdict::Unchecked, false),
@@ -336,9 +374,22 @@ mod tests {
     }
 
     #[test]
+    fn a_busy_server_gets_three_chances_and_the_last_failure_is_kept() {
+        let ((mut probes, mut now), (service, row)) = (with_one(), key(1));
+        for (status, flips) in [(503, false), (404, true)] {
+            let failure = ProbeFailure::Status(status);
+            assert_eq!(
+                probe(&mut probes, &mut now, Verdict::Failed(failure), true),
+                flips
+            );
+            assert_eq!(probes.last_failure(&service, &row), Some(failure));
+        }
+    }
+
+    #[test]
     fn skipped_probes_change_no_health() {
         let (mut probes, mut now) = with_one();
-        assert!(probe(&mut probes, &mut now, Verdict::Refused, true));
+        assert!(probe(&mut probes, &mut now, REFUSED, true));
         for is_healthy in [false, true, true, true, true] {
             assert!(!probe(&mut probes, &mut now, Verdict::Skipped, is_healthy));
         }

@@ -1,7 +1,7 @@
 // The draft of the open configuration. Each change is stored, so that it outlasts a reload and an ended session.
 
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
-import { NO_VERSION, type Release, useVersion } from '../data';
+import { NO_RELEASE, NO_VERSION, type Release, useVersion } from '../data';
 import { attributesOf } from './attributes';
 import {
   type Draft,
@@ -48,6 +48,11 @@ function baseOf(release: Release) {
     baseAttributes: release.type && attributesOf(release, release.type),
     baseIps: release.ips?.join(', '),
   };
+}
+
+/** Stores the draft of a configuration that does not exist yet, for its page. False if the browser has no room. */
+export function storeFirstDraft(name: DraftName, content: string, fields: Partial<DraftFields>): boolean {
+  return storeDraft(name, { ...NO_FIELDS, ...fields, ...baseOf(NO_RELEASE), content });
 }
 
 /** `name` must not change. `current` is what is published there, once it is known. */

@@ -1,10 +1,12 @@
 // The keys that a change touches, with their old and new values.
+
 import { Link } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
 import { SafeText } from '@/ui/SafeText';
+import { Banner } from '@/ui/states';
 import type { Name } from '../data';
 import { fromFirstDifference, VALUE_LIMIT } from './first-difference';
 import { KeyLabel } from './KeyLabel';
@@ -13,6 +15,7 @@ import { type Content, useChangedKeys } from './use-changed-keys';
 import './keys.css';
 
 const MOST_SHOWN = 200;
+const MOST_OVERRIDDEN = 5;
 
 export interface KeyOptions {
   /** At first, only their number shows. */
@@ -30,15 +33,28 @@ export function ChangedKeys({
 }: KeyOptions & { name: Name; before: Content; after: Content }) {
   const t = useMessages(keyMessages);
   const { changes, obstacle, pending } = useChangedKeys(name, before, after);
+  const overridden = changes?.overridden?.slice(0, MOST_OVERRIDDEN) ?? [];
+  const withoutEffect = overridden.length > 0 && (
+    <div className="changed-keys">
+      <Banner tone="warning">
+        <SafeText multiline>
+          {overridden.map(({ path, line, winningLine }) => t.overridden(path, line, winningLine)).join('\n')}
+        </SafeText>
+      </Banner>
+    </div>
+  );
   if (!changes?.keyCount) {
     const remark = pending ? t.comparing : obstacle ? t.onlyLines(t.obstacles[obstacle]) : changes && t.none;
-    return remark && <p className="changed-keys muted">{remark}</p>;
+    return withoutEffect || (remark && <p className="changed-keys muted">{remark}</p>);
   }
   return (
-    <details className="changed-keys" open={!foldsKeys}>
-      <summary>{t.count(changes.keyCount)}</summary>
-      <KeyBox changes={changes} link={linksKeys ? (path) => <KeyLink name={name} path={path} /> : undefined} />
-    </details>
+    <>
+      {withoutEffect}
+      <details className="changed-keys" open={!foldsKeys}>
+        <summary>{t.count(changes.keyCount)}</summary>
+        <KeyBox changes={changes} link={linksKeys ? (path) => <KeyLink name={name} path={path} /> : undefined} />
+      </details>
+    </>
   );
 }
 

@@ -6,6 +6,8 @@ export const keyMessages = defineMessages({
     changedKeys: 'Changed keys',
     count: (count: number) => `${plural(count, 'key')} ${count === 1 ? 'changes' : 'change'}`,
     none: 'No key changes, only comments, order or layout',
+    overridden: (path: string, line: number, winner: number) =>
+      `The edit in line ${line} has no effect: line ${winner} sets ${path} again, and the later line wins.`,
     comparing: 'Comparing keys',
     more: (count: number) => `and ${formatNumber(count)} more`,
     key: 'Key',
@@ -41,6 +43,7 @@ export const keyMessages = defineMessages({
     changedKeys: '变更的键',
     count: (count) => `${formatNumber(count)} 个键有变更`,
     none: '键没有变更，仅注释、顺序或排版不同',
+    overridden: (path, line, winner) => `第 ${line} 行的修改不会生效：第 ${winner} 行再次设置了 ${path}，以后者为准。`,
     comparing: '正在对比键',
     more: (count) => `另有 ${formatNumber(count)} 个`,
     key: '键',

@@ -97,6 +97,9 @@ export function DraftReview(props: Props) {
       notices={
         <>
           <MergedNotice merge={merge} />
+          {!gray && (draft.audience === 'ips' || draft.audience === 'tag') && (
+            <Banner tone="warning">{t.notGray}</Banner>
+          )}
           {replaces && <Banner tone="info">{proposals.replaces(replaces)}</Banner>}
           {former && !bench.gray && !isGray(bench.rollout) && <Banner tone="warning">{t.replacesGray}</Banner>}
           {formerIps && formerIps !== newIps && (

@@ -82,7 +82,9 @@ export function GrayReview({ action, name, format, onDone, onClose, ...current }
       confirm={t.promote}
       notices={
         <>
-          {BigInt(formal.version) > BigInt(gray.version) && <Banner tone="warning">{t.formalIsNewer}</Banner>}
+          {BigInt(formal.version) > BigInt(gray.firstVersion ?? gray.version) && (
+            <Banner tone="warning">{t.formalIsNewer}</Banner>
+          )}
           {procedure.asProposal && <Banner tone="info">{t.grayStays}</Banner>}
           {gray.promotedAttributes && (
             <AttributeChanges

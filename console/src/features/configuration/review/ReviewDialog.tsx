@@ -15,7 +15,7 @@ import { TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { detailOf, useRisks } from '@/ui/risks';
 import { SafeText } from '@/ui/SafeText';
-import { Banner, ErrorNotice } from '@/ui/states';
+import { ActionError, Banner } from '@/ui/states';
 import { type Format, type Name, NO_VERSION } from '../data';
 import { type DiffSide, DiffView } from '../editor/DiffView';
 import { type SyntaxCheck, SyntaxState, useSyntaxCheck } from '../editor/syntax';
@@ -140,7 +140,7 @@ function Review<T>(props: Props<T>) {
         />
       </div>
       {props.procedure && <ProcedureFields procedure={props.procedure} />}
-      <ErrorNotice error={outdated && hasStatus(action.error, 409) ? null : action.error} />
+      <ActionError error={outdated && hasStatus(action.error, 409) ? null : action.error} />
       {!isRefused && risks.field}
     </Dialog>
   );
