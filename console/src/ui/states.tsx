@@ -1,7 +1,7 @@
 // What a page shows beside or in place of its data: loading, empty, failed, partial, stale, no right.
 import { Lock, type LucideIcon, SearchX } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { ApiError, type Schema } from '@/api/client';
+import { ApiError, hasStatus, type Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { askToSignIn } from '@/session/sign-in-request';
 import { TONE_ICONS, type Tone } from './Badge';
@@ -131,7 +131,9 @@ export function Loaded<T>({ query, children }: { query: Loadable<T>; children: (
   const errorText = useErrorText();
   const { data, error } = query;
   const status = error instanceof ApiError ? error.status : undefined;
-  if (error && (status === 403 || (status === 401 && data === undefined))) {
+  // A sign-in or a setting mends the refusal of a host name, and its notice offers both.
+  const lacksRight = hasStatus(error, 403) && error.code !== 'originNotAllowed';
+  if (error && (lacksRight || (status === 401 && data === undefined))) {
     return (
       <Empty icon={Lock} title={status === 401 ? t.signInNeeded : t.noRight}>
         <SafeText multiline>{errorText(error)}</SafeText>
