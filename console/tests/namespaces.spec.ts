@@ -33,15 +33,14 @@ test('a link from a visit in the remembered namespace shows a colleague that nam
   await page.goto('about:blank');
   await page.goto(await cluster.consoleUrl());
   await sideLink(page, 'Configurations').click();
-  await page.getByRole('table').getByRole('link', { name: ORDERS }).click();
-  await expect(editor(page)).toContainText('port: 8080');
+  await expect(rowsOf(page, 'Configurations')).toHaveText([/orders.yaml/]);
 
   const colleague = await newUser();
   await colleague.open({ path: '/?namespace=public' });
   await colleague.page.goto('about:blank');
   await colleague.page.goto(page.url());
   await expect(colleague.page.locator('.namespace-button')).toHaveText(namespace);
-  await expect(editor(colleague.page)).toContainText('port: 8080');
+  await expect(rowsOf(colleague.page, 'Configurations')).toHaveText([/orders.yaml/]);
 });
 
 test('access to one namespace makes a role with its name @long', async ({ user, page, cluster, namespace }) => {

@@ -68,7 +68,12 @@ test('a take-over inserts one item into a list @long', async ({ user, page, clus
 test('a search leads to a nested key, and that to its history @long', async ({ user, page, cluster, namespace }) => {
   const configurations = new Configurations(cluster, namespace);
   const moved = CHANGED.replace('redis-old', () => hostile('value', 500));
-  for (const content of ['cache: [', YAML, CHANGED]) await configurations.publish(content);
+  await cluster.api('PUT', 'configuration', {
+    query: { namespace, name: ORDERS },
+    body: { content: 'cache: [', baseVersion: '0' },
+    allow: 'invalid-content',
+  });
+  for (const content of [YAML, CHANGED]) await configurations.publish(content);
   await configurations.publish(`${moved}${hostile('key', 300)}: 1\n`, ORDERS, { note: hostile('note', 300) });
   await user.open({ path: '/configurations?text=cache.host&scope=namespace' });
   await expect(page.locator('.hit-line')).toHaveCount(1);

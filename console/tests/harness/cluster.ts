@@ -16,6 +16,8 @@ export interface ApiRequest {
   /** By default that of the administrator, or else the operator token of the node. */
   token?: string;
   node?: number;
+  /** The risk despite which a write is made, such as `invalid-content`. */
+  allow?: string;
 }
 
 export class Cluster {
@@ -89,6 +91,7 @@ export class Cluster {
       method,
       headers: {
         ...(token && { Authorization: `Bearer ${token}` }),
+        ...(request.allow && { 'Rollcall-Allow': request.allow }),
         'Content-Type': 'application/json',
       },
       body: request.body === undefined ? undefined : JSON.stringify(request.body),

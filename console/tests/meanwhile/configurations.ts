@@ -85,7 +85,8 @@ export const reviewDialogs: DialogCases = (s) => {
       async open() {
         await s.press('Edit');
         await expect(editor(s.page)).toHaveAttribute('contenteditable', 'true');
-        await editor(s.page).fill(CHANGED);
+        await editor(s.page).press('Control+a');
+        await s.page.keyboard.insertText(CHANGED);
         await s.press('Review');
       },
       offers: 'Merge',
