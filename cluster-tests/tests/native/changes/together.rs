@@ -18,7 +18,7 @@ async fn eight_files_take_one_proposal_and_one_approval_and_a_hotfix_stops_all_o
     let (ann, bob) = (space.writer().await?, space.writer().await?);
     let kept = ["1.yml", "2.yml", "3.yml", "4.yml", "5.yml", "6.yml"];
     ann.write(&[all(&kept, "v: 1\n"), vec![("gone.yml", "v: 1\n")]].concat())?;
-    ann.applies("--together", 0, &["published change", "7 created"])
+    ann.applies("--together", 0, &["1.yml (change ", "7 created"])
         .await?;
     space.rule(json!({"review": true})).await?;
 

@@ -101,6 +101,13 @@ async fn the_commands_for_configurations_print_what_the_page_shows() -> Result<(
 }
 
 #[tokio::test]
+async fn the_commands_for_change_sets_print_what_the_page_shows() -> Result<()> {
+    Reader::practising(ONE_NODE)?
+        .follow("docs/use/change-sets.md", 15, &["238", "251", "263"])
+        .await
+}
+
+#[tokio::test]
 async fn the_commands_for_keys_print_what_the_page_shows() -> Result<()> {
     Reader::practising(ONE_NODE)?
         .follow("docs/use/keys.md", 9, &[])

@@ -330,11 +330,14 @@ mod tests {
                 attributes: Default::default(),
                 audience: None,
             };
-            table.apply_change(Change::Release {
-                key: store_key(&ConfigurationKey::new(namespace, "g", &format!("{n:05}"))),
-                which: ReleaseKey::Formal,
-                now: Some(Box::new(release)),
-            });
+            table.apply_changes(
+                [Change::Release {
+                    key: store_key(&ConfigurationKey::new(namespace, "g", &format!("{n:05}"))),
+                    which: ReleaseKey::Formal,
+                    now: Some(Box::new(release)),
+                }]
+                .iter(),
+            );
         };
         (0..2 * LOOKED_AT).for_each(|n| add("left", n));
         (2..=2 * LOOKED_AT).for_each(|n| add("right", n));

@@ -46,21 +46,24 @@ mod tests {
             }
         }
         for (key, id) in keys.iter().zip(1_u64..).filter(|(_, id)| !id.is_multiple_of(5)) {
-            table.apply_change(Change::Release {
-                key: store_key(key),
-                which: ReleaseKey::Formal,
-                now: Some(Box::new(Release {
-                    id,
-                    version: id,
-                    md5: [0; 16],
-                    size: 1,
-                    created: 0,
-                    modified: 0,
-                    author: Author::default(),
-                    attributes: Attributes::default(),
-                    audience: None,
-                })),
-            });
+            table.apply_changes(
+                [Change::Release {
+                    key: store_key(key),
+                    which: ReleaseKey::Formal,
+                    now: Some(Box::new(Release {
+                        id,
+                        version: id,
+                        md5: [0; 16],
+                        size: 1,
+                        created: 0,
+                        modified: 0,
+                        author: Author::default(),
+                        attributes: Attributes::default(),
+                        audience: None,
+                    })),
+                }]
+                .iter(),
+            );
         }
         for prefix in &keys {
             let all = table.in_group(Some(prefix.namespace()), prefix.group());

@@ -450,11 +450,14 @@ mod tests {
                 attributes: Attributes::default(),
                 audience: None,
             };
-            table.apply_change(Change::Release {
-                key: store_key(&ConfigurationKey::new("n", group, "a")),
-                which: ReleaseKey::Formal,
-                now: Some(Box::new(release)),
-            });
+            table.apply_changes(
+                [Change::Release {
+                    key: store_key(&ConfigurationKey::new("n", group, "a")),
+                    which: ReleaseKey::Formal,
+                    now: Some(Box::new(release)),
+                }]
+                .iter(),
+            );
         }
         let count = |scope: Scope, group: &str, data_id: &str| {
             let wanted = Wanted {

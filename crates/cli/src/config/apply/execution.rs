@@ -126,13 +126,8 @@ async fn change_all(call: &Invocation, items: &mut [Item], why: Option<&str>) {
     let changes = Vec::from_iter(items.iter_mut().filter(|item| item.step == Step::Change));
     let route = changes.first().map_or(Route::Direct, |item| item.route);
     let result = set.submit(&call.connection, route, None).await;
-    if let (Ok(id), Route::Direct) = (&result, route) {
-        note(format_args!(
-            "published change {id}: {} configurations",
-            changes.len()
-        ));
-    }
     for (item, index) in changes.into_iter().zip(0..) {
+        item.change = result.as_ref().ok().copied().filter(|_| route == Route::Direct);
         item.result = Some(result.clone().map(|id| match route {
             Route::Direct => item.target.content.as_ref().map(|_| U64(id.0 + index)),
             Route::Proposal | Route::Rollout => Some(id),

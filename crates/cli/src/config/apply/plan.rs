@@ -38,6 +38,8 @@ pub(super) struct Item {
     /// What the request for a change has given: a version unless it has removed, or the id of a proposal or rollout. `None`
     /// until it is sent.
     pub result: Option<Result<Option<U64>, Refusal>>,
+    /// The id of the set of several files that has published it.
+    pub change: Option<U64>,
 }
 
 impl Item {
@@ -99,6 +101,7 @@ pub(super) async fn items(
             }),
             route: Route::Direct,
             result: None,
+            change: None,
             name,
             target,
         }

@@ -67,6 +67,7 @@ struct Entry<'a> {
     outcome: Effect,
     reason: Option<String>,
     version: Option<U64>,
+    change: Option<U64>,
     proposal: Option<U64>,
     rollout: Option<U64>,
     /// Only in a dry run.
@@ -211,6 +212,7 @@ pub(super) fn forgotten(call: &Invocation, names: &BTreeSet<Name>, dry_run: bool
         outcome: Effect::Forgotten,
         reason: Some("a run that still has its file takes it again".to_owned()),
         version: None,
+        change: None,
         proposal: None,
         rollout: None,
         preview: None,
@@ -329,6 +331,7 @@ impl<'a> Entry<'a> {
             outcome,
             reason,
             version: number.filter(|_| route == Route::Direct),
+            change: item.change,
             proposal: number.filter(|_| route == Route::Proposal),
             rollout: number.filter(|_| route == Route::Rollout),
             preview: None,
@@ -343,6 +346,7 @@ impl<'a> Entry<'a> {
             format!("{}{of}{applications}", counted(preview.listeners, "listener"))
         });
         let parts = [
+            self.change.map(|id| format!("change {id}")),
             self.proposal.map(|id| format!("proposal {id}")),
             self.rollout.map(|id| format!("rollout {id}")),
             self.reason.clone(),
