@@ -268,6 +268,7 @@ mod tests {
 
     fn excerpt(times: &[u64], gaps: &[(u64, u64)], reached: Option<u64>) -> Excerpt {
         let event = |time: &u64| Event {
+            change: None,
             id: id(*time),
             time: Time(*time),
             kind: EventKind::MemberDown,

@@ -273,7 +273,7 @@ pub(super) async fn last_of(call: &Invocation, name: &Name) -> Option<Change> {
     read(call, versions.items.first()?.revision.version).await.ok()
 }
 
-/// Says of which change one file was taken back, and which of its files stay.
+/// Says of which set of several files one was taken back, and which stay.
 pub(super) fn about_undone_file(change: &Change, name: &Name) -> Vec<String> {
     let others = change
         .files
@@ -282,15 +282,15 @@ pub(super) fn about_undone_file(change: &Change, name: &Name) -> Vec<String> {
         .filter(|other| other != name);
     let hidden = (change.hidden_files > 0).then(|| counted(change.hidden_files, "further file"));
     let rest = Vec::from_iter(others.map(|other| short_name(&other)).chain(hidden));
-    let rest = (!rest.is_empty()).then(|| {
+    if rest.is_empty() {
+        return Vec::new();
+    }
+    vec![
+        format!("that was {}", headline(change)),
         format!(
             "it has also changed {}; `rollcall config undo --change {}` takes back the rest",
             rest.join(", "),
             change.id
-        )
-    });
-    [format!("that was {}", headline(change))]
-        .into_iter()
-        .chain(rest)
-        .collect()
+        ),
+    ]
 }
