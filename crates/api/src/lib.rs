@@ -16,6 +16,7 @@ pub mod grpc;
 pub mod grpc_or_http;
 pub mod http;
 mod list_compression;
+mod missing_right;
 pub mod nacos_metrics;
 pub mod native;
 mod request_source;

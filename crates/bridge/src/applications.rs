@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_api_types::bridge::BridgeApplication;
 use rollcall_app::application::Application;
 use rollcall_app::request::Question;
-use rollcall_node::Node;
 use rollcall_node::rights::Scope;
+use rollcall_node::{ApplicationName, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::findings::MAX_ITEMS;
@@ -92,7 +92,9 @@ impl Question for MovedClients {
         let read = |node: &Node, _| {
             let mut clients = Clients::default();
             for client in node.reports.local_clients() {
-                clients.add(client.ip(), client.application().unwrap_or_default());
+                // Nacos knows only this name.
+                let name = client.application().and_then(ApplicationName::own);
+                clients.add(client.ip(), &name.unwrap_or_default());
             }
             for (ip, _) in node.configurations.polled_keys() {
                 clients.add(&ip, "");

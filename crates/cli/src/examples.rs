@@ -76,6 +76,8 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "rollcall rights add shop 'prod:*:naming/*' rw",
     "rollcall rights add shop 'prod:*:config/orders.yaml' r",
     "rollcall tokens add orders --roles shop > orders.token",
+    "rollcall tokens add-app pay -n prod --save pay.token",
+    "rollcall audit -n prod --since 14d --until 7d",
     "rollcall tokens add prometheus --roles ROLE_VIEWER --networks 10.1.0.0/16",
     "rollcall login --node https://n1:8848,https://n2:8848 --tls-authority ca.pem --user ann",
     "rollcall login --profile ci --node n1:8848 --operator-token-file ci.token",

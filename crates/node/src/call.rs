@@ -98,8 +98,10 @@ pub enum Subject<'a> {
     Namespaces,
     /// This node, or its cluster as a whole.
     Cluster,
-    /// Users with their rights and tokens, the audit log, and backups.
+    /// Users with their rights and tokens, and backups.
     Users,
+    /// The audit log.
+    AuditLog,
     /// The password of this user.
     Password(&'a str),
     /// The first administrator.
@@ -136,7 +138,7 @@ impl<'a> Subject<'a> {
     pub fn is_for_administrators(&self) -> bool {
         matches!(
             self,
-            Subject::Users | Subject::Password(_) | Subject::FirstAdministrator
+            Subject::Users | Subject::AuditLog | Subject::Password(_) | Subject::FirstAdministrator
         )
     }
 }
@@ -170,6 +172,7 @@ impl fmt::Display for Subject<'_> {
             Subject::Namespaces => f.write_str("namespaces"),
             Subject::Cluster => f.write_str("cluster"),
             Subject::Users => f.write_str("users"),
+            Subject::AuditLog => f.write_str("audit"),
             Subject::Password(user) => write!(f, "password of {user}"),
             Subject::FirstAdministrator => f.write_str("first administrator"),
             Subject::Public => f.write_str("public"),

@@ -47,7 +47,7 @@ pub use action::{
     Accepted, Action, Actions, CorrelationId, ForwardId, MovingReport, Push, Silenced, UdpPush,
 };
 pub use call::{Call, CallChannel, Subject, Surface, Verb};
-pub use clients::CloseReason;
+pub use clients::{ApplicationName, CloseReason};
 pub use config::{Login, NodeConfig};
 pub use configurations::{AskedClient, Heard, ListenerStatus, Md5};
 pub use error::{MissingData, NodeError};

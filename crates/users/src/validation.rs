@@ -3,17 +3,18 @@
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::{ADMINISTRATOR, Key, Provider, Row, Secret};
 use rollcall_core::{AboveLimit, Limit, Limits};
-use rollcall_node::rights::{Permission, PermissionError, Rank};
+use rollcall_node::rights::{AUDITOR, Permission, PermissionError, Rank};
 use rollcall_platform::ip_network::Network;
 use smol_str::SmolStr;
 
 use crate::external::{self, MAX_GROUPS};
 
 /// The roles that need no permissions.
-pub const RANKS: [(&str, Rank); 3] = [
+pub const RANKS: [(&str, Rank); 4] = [
     (ADMINISTRATOR, Rank::Administrator),
     ("ROLE_OPERATOR", Rank::Operator),
     ("ROLE_VIEWER", Rank::Viewer),
+    (AUDITOR, Rank::Client),
 ];
 
 /// Nacos keeps a local user with this prefix for each user of LDAP.
@@ -89,12 +90,9 @@ fn describe(key: &Key) -> String {
     }
 }
 
-/// The rank that a role gives.
-pub fn rank_of(role: &str) -> Rank {
-    RANKS
-        .iter()
-        .find(|(name, _)| *name == role)
-        .map_or(Rank::Client, |(_, rank)| *rank)
+/// True for a role that has its rights by its name.
+pub fn is_built_in(role: &str) -> bool {
+    RANKS.iter().any(|(name, _)| *name == role)
 }
 
 /// Checks the name of a user, a role or a machine token.

@@ -28,7 +28,7 @@ pub enum Warning {
     Lent(String),
     /// A role gives nothing.
     #[error(
-        "the role {0} allows nothing yet: it has no permission, and is none of ROLE_VIEWER, ROLE_OPERATOR and ROLE_ADMIN"
+        "the role {0} allows nothing yet: it has no permission, and is none of ROLE_VIEWER, ROLE_OPERATOR, ROLE_AUDITOR and ROLE_ADMIN"
     )]
     EmptyRole(SmolStr),
     /// A permission is for a role that has its rights by its name.

@@ -1,5 +1,6 @@
 //! The command line, as people use it: in a shell, with real nodes.
 
+mod applications;
 mod configurations;
 mod connecting;
 mod folders;

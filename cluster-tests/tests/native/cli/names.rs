@@ -142,7 +142,11 @@ async fn who_may_only_write_is_told_that_commands_read() -> Result<()> {
     writer.fails(&disable, 1, "needs the permission r").await?;
     let put = format!("echo 1 | rollcall config put a - -n {id}");
     writer
-        .fails(&put, 1, "accepts the token, but it lacks a permission")
+        .fails(
+            &put,
+            1,
+            &format!("needs the permission r on {id}:DEFAULT_GROUP:config/a"),
+        )
         .await?;
     administrator
         .shows(&format!("rollcall who-can write {name}:G:config/a"), &[&user])

@@ -13,6 +13,8 @@ use crate::scalars::Time;
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditQuery {
+    /// Only entries about this namespace, or about its services and configurations.
+    pub namespace: Option<String>,
     /// Only entries that contain this text.
     pub text: Option<String>,
     /// Only entries of this caller, such as `user alice` or `alice`.

@@ -20,8 +20,11 @@ pub struct Session {
     pub mode: AuthMode,
     /// What the caller may do with the cluster and with all its data.
     pub may: May,
-    /// True when the caller may manage users, read the audit log and make backups.
+    /// True when the caller may manage users and make backups.
     pub may_administer: bool,
+    /// True when the caller may read the audit log.
+    #[serde(default)]
+    pub may_audit: bool,
     /// True while no administrator exists.
     pub needs_administrator: bool,
     /// The name of the cluster.

@@ -8,6 +8,9 @@ use crate::Etag;
 use crate::page::Paging;
 use crate::scalars::{Span, Time};
 
+/// The header in which a refusal outside the native API names the missing role or permission, percent-encoded.
+pub const NEEDS: &str = "rollcall-needs";
+
 /// One user or machine token.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -53,7 +56,7 @@ pub struct NewUser {
     /// 1 to 72 bytes. Without it, the user needs a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
-    /// The roles: `ROLE_ADMIN`, `ROLE_OPERATOR`, `ROLE_VIEWER`, or names of your own.
+    /// The roles: `ROLE_ADMIN`, `ROLE_OPERATOR`, `ROLE_VIEWER`, `ROLE_AUDITOR`, or names of your own.
     #[serde(default)]
     pub roles: Vec<String>,
 }
@@ -93,7 +96,7 @@ pub struct Warnings {
 pub struct Role {
     /// The name.
     pub name: String,
-    /// True for `ROLE_ADMIN`, `ROLE_OPERATOR` and `ROLE_VIEWER`, which need no permissions.
+    /// True for `ROLE_ADMIN`, `ROLE_OPERATOR`, `ROLE_VIEWER` and `ROLE_AUDITOR`, which need no permissions.
     pub built_in: bool,
     /// The users who have it, also through a group.
     pub users: Vec<String>,
@@ -132,7 +135,7 @@ pub enum PermissionAction {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct WhoCanQuery {
-    /// `namespace:group:naming/service` or `namespace:group:config/dataId` without `*`, `cluster`, or `users`.
+    /// `namespace:group:naming/service` or `namespace:group:config/dataId` without `*`, `cluster`, `users`, or `audit`.
     pub resource: String,
     /// What they may do.
     pub action: PermissionAction,

@@ -338,11 +338,13 @@ impl HttpApp {
         let admitted = Sender::admit(exec, self.application().audit(), &call, from, || {
             route.call_name(operation)
         });
-        admitted.map_err(HttpFailure::from).inspect_err(|failure| {
-            if let Some(params) = params {
-                refusals::note(self, operation, params, &identity, from, failure);
-            }
-        })
+        admitted
+            .map_err(|error| refusals::naming_right(error.into(), verb, subject))
+            .inspect_err(|failure| {
+                if let Some(params) = params {
+                    refusals::note(self, operation, params, &identity, from, failure);
+                }
+            })
     }
 
     async fn read(

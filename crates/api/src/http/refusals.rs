@@ -1,5 +1,10 @@
-//! Notes refused registrations and heartbeats for `why`, and refused clients for `status`.
+//! Explains refused calls: to their callers, for `why`, and for `status`.
 
+use crate::missing_right;
+use http::HeaderValue;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use rollcall_api_types::administration::NEEDS;
+use rollcall_node::Verb;
 use std::net::IpAddr;
 
 use http::HeaderMap;
@@ -13,12 +18,28 @@ use rollcall_node::rights::{Denial, Identity};
 use crate::http::app::HttpApp;
 use crate::http::request::params::Params;
 use crate::http::route::Operation;
-use crate::status_codes::HttpFailure;
+use crate::status_codes::{HttpFailure, clipped};
 
 /// Start of the `User-Agent` of SDKs.
 const SDK_PREFIX: &str = "Nacos-";
 /// Headers that show an SDK whose `User-Agent` is that of its HTTP library.
 const SDK_HEADERS: [&str; 2] = ["client-version", "long-pulling-timeout"];
+
+/// Names the missing right in a header, since the body has the words of Nacos.
+#[cold]
+pub(super) fn naming_right(
+    mut failure: HttpFailure,
+    verb: Verb,
+    subject: Option<Subject<'_>>,
+) -> HttpFailure {
+    const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
+    if let Some(subject) = subject.filter(|_| failure.denial == Some(Denial::NoRight)) {
+        let right = clipped(missing_right::of(verb, subject).0);
+        let value = HeaderValue::try_from(utf8_percent_encode(&right, ENCODED).to_string());
+        failure.header = value.ok().map(|value| Box::new((NEEDS, value)));
+    }
+    failure
+}
 
 /// Notes the failure of a request, if that is about an instance.
 #[cold]

@@ -1,5 +1,6 @@
 //! Turns the errors of the node and of its use cases into the native form.
 
+use crate::missing_right;
 use axum::body::Body;
 use http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderValue, Response, StatusCode};
@@ -11,7 +12,7 @@ use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::Key;
 use rollcall_core::{AboveLimit, Limit, Violation};
-use rollcall_node::rights::{Access, Denial, PermissionError, access_of};
+use rollcall_node::rights::{Denial, PermissionError};
 use rollcall_node::{NodeError, Subject, Verb};
 use rollcall_users::validation::{UserError, Wanted};
 
@@ -69,32 +70,7 @@ impl Failure {
         if self.denial != Some(Denial::NoRight) || self.names_right {
             return self;
         }
-        let resource = subject.to_string();
-        let (action, role, permission) = match access_of(verb) {
-            Access::Read => ("r", "ROLE_VIEWER", ErrorDetail::NeedsRead { resource }),
-            Access::Write => ("w", "ROLE_OPERATOR", ErrorDetail::NeedsWrite { resource }),
-        };
-        let the_role = |role: &str| {
-            (
-                format!("the role {role}"),
-                ErrorDetail::NeedsRole {
-                    role: role.to_owned(),
-                },
-            )
-        };
-        let (right, detail) = match subject {
-            _ if subject.is_for_administrators() => the_role("ROLE_ADMIN"),
-            _ if verb == Verb::Operate => the_role(role),
-            Subject::Service { .. }
-            | Subject::Configuration { .. }
-            | Subject::Secrets { .. }
-            | Subject::AiResource { .. } => (format!("the permission {action} on {subject}"), permission),
-            Subject::Services(_) | Subject::Configurations(_) => (
-                format!("the permission {action} on what it names in {subject}"),
-                permission,
-            ),
-            _ => the_role(role),
-        };
+        let (right, detail) = missing_right::of(verb, subject);
         self.reworded(format_args!("this call needs {right}"), detail)
     }
 

@@ -1,5 +1,7 @@
 //! Finds a page of entries in the files of one node, the newest first.
 
+use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_node::Subject;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
@@ -56,11 +58,9 @@ pub(super) fn newest(
     before: Option<EntryPosition>,
 ) -> io::Result<Vec<(EntryPosition, AuditEntry)>> {
     let n_wanted = query.paging.limit.get() + 1;
-    let texts: Vec<_> = [&query.text, &query.who]
-        .into_iter()
-        .flatten()
-        .map(|text| Finder::new(&as_in_json(text)).into_owned())
-        .collect();
+    // A text may also span fields, as in `"verdict":"done"`.
+    let forms = |text: &String| [&as_in_json(text), text].map(|form| Finder::new(form).into_owned());
+    let texts = Vec::from_iter([&query.text, &query.who].into_iter().flatten().map(forms));
     let (since, until) = (
         query.since.unwrap_or_default(),
         query.until.unwrap_or(Time(u64::MAX)),
@@ -75,7 +75,10 @@ pub(super) fn newest(
             // An old line does not end the file, because its clock may have been set back. But it costs only one comparison.
             files::lines_backwards(&file, |line| {
                 if line >= least_line.as_bytes()
-                    && texts.iter().all(|text| text.find(line).is_some())
+                    && texts.iter().all(|[escaped, plain]| {
+                        escaped.find(line).is_some()
+                            || (plain.needle() != escaped.needle() && plain.find(line).is_some())
+                    })
                     && let Some(time) = time_of(line).filter(|time| (needed..=until).contains(time))
                     && let Ok(entry) = serde_json::from_slice(line)
                 {
@@ -112,10 +115,19 @@ fn as_in_json(text: &str) -> String {
 fn matches(query: &AuditQuery, entry: &AuditEntry) -> bool {
     let name = entry.who.split_once(' ').map(|(_, name)| name);
     query.verdict.is_none_or(|verdict| verdict == entry.verdict)
+        && is_in(query.namespace.as_deref(), entry)
         && query
             .who
             .as_ref()
             .is_none_or(|who| *who == entry.who || name == Some(who))
+}
+
+/// True when the subject of an entry is this namespace, or a resource in it or in all namespaces.
+pub(crate) fn is_in(namespace: Option<&str>, entry: &AuditEntry) -> bool {
+    namespace.map(namespace_of).is_none_or(|id| {
+        let own = entry.subject.split_once(':').map(|(own, _)| own);
+        own == Some(id) || own == Some("*") || entry.subject == Subject::Namespace(id).to_string()
+    })
 }
 
 fn shown(time: Time, entry: Entry) -> AuditEntry {

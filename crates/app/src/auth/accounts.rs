@@ -10,7 +10,7 @@ use rollcall_api_types::{Etag, Time};
 use rollcall_consensus::parts::users::{Grant, GroupRole, Provider, User};
 use rollcall_core::ConfigurationKey;
 use rollcall_node::Subject;
-use rollcall_node::rights::{Access, Rank, subject_of};
+use rollcall_node::rights::{Access, subject_of};
 use rollcall_users::validation::{self, RANKS};
 use smol_str::SmolStr;
 
@@ -19,7 +19,7 @@ use crate::auth::directory::Directory;
 
 /// What [`Users::who_can`] takes as a resource.
 pub const ONE_RESOURCE: &str =
-    "namespace:group:naming/service or namespace:group:config/dataId without *, cluster, or users";
+    "namespace:group:naming/service or namespace:group:config/dataId without *, cluster, users, or audit";
 
 pub(super) fn texts<'a>(all: impl IntoIterator<Item = &'a SmolStr>) -> Vec<String> {
     all.into_iter().map(SmolStr::to_string).collect()
@@ -125,7 +125,7 @@ impl Users {
         fn role<'a>(all: &'a mut BTreeMap<String, Role>, name: &str) -> &'a mut Role {
             all.entry(name.to_owned()).or_insert_with(|| Role {
                 name: name.to_owned(),
-                built_in: validation::rank_of(name) != Rank::Client,
+                built_in: validation::is_built_in(name),
                 users: Vec::new(),
                 tokens: Vec::new(),
                 permissions: Vec::new(),
@@ -159,6 +159,7 @@ impl Users {
         let subject = match resource {
             "cluster" => Subject::Cluster,
             "users" => Subject::Users,
+            "audit" => Subject::AuditLog,
             _ => subject_of(resource).filter(|_| !resource.contains('*'))?,
         };
         let directory = self.directory();

@@ -6,8 +6,7 @@ use rollcall_configs::table::Table;
 use rollcall_core::Millis;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_node::Node;
-use rollcall_node::rights::Rank;
-use rollcall_users::validation::rank_of;
+use rollcall_users::validation::is_built_in;
 use rollcall_users::warning::Warning;
 use smol_str::SmolStr;
 
@@ -23,7 +22,7 @@ pub(super) fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> V
     let granted: BTreeSet<&SmolStr> = directory.grants.iter().map(|grant| &grant.role).collect();
     let empty = roles
         .iter()
-        .filter(|role| rank_of(role) == Rank::Client && !granted.contains(role));
+        .filter(|role| !is_built_in(role) && !granted.contains(role));
     empty.take(ROLES_NAMED).cloned().map(Warning::EmptyRole).collect()
 }
 
@@ -42,7 +41,7 @@ pub(super) fn about_tokens_of(directory: &Directory, user: &str, now: Millis) ->
 
 /// Warns of a permission for a built-in role, whose name is an ordinary one in Nacos.
 pub(super) fn about_grantee(role: &str) -> Option<Warning> {
-    (rank_of(role) != Rank::Client).then(|| Warning::BuiltInRole(role.into()))
+    is_built_in(role).then(|| Warning::BuiltInRole(role.into()))
 }
 
 /// Warns of a resource in a namespace that nobody has created, and that has no data.

@@ -4,6 +4,7 @@
 //! (the Space-Saving algorithm). So a caller that keeps sending more than a 16th of a shard's requests stays, however many others
 //! come and go. Inherited weight is never shown: counts may be too low, but not too high.
 
+use rollcall_node::ApplicationName;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -208,7 +209,8 @@ impl Counted {
                 client_ip: client_ip.filter(|said| *said != ip),
                 ip,
                 who: Some(self.identity.to_string()),
-                application,
+                application: ApplicationName::of(application.as_deref().unwrap_or_default(), &self.identity)
+                    .map(|name| name.shown().into()),
                 sdk,
             },
             requests: sum(&self.requests),

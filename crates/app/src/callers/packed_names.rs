@@ -74,6 +74,7 @@ impl PackedSubject {
             S::Namespace(id) => pack([id, "", ""], |[id, ..]| S::Namespace(id)),
             S::Namespaces => pack([""; 3], |_| S::Namespaces),
             S::Cluster => pack([""; 3], |_| S::Cluster),
+S::AuditLog => pack([""; 3], |_| S::AuditLog),
             S::Users | S::Password(_) | S::FirstAdministrator => pack([""; 3], |_| S::Users),
             S::Public => {}
         }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::audit::EntryPosition;
+use crate::audit::{self, EntryPosition};
 use crate::request::member_questions::{self, Answers, Question, path_request};
 use crate::request::sender::Sender;
 use crate::request::value_errors;
@@ -47,13 +47,18 @@ pub async fn page(
     sender: &Sender,
     mut query: AuditQuery,
 ) -> Result<Page<AuditEntry>, ApiError> {
-    for (field, text) in [("text", &query.text), ("who", &query.who)] {
+    for (field, text) in [
+        ("namespace", &query.namespace),
+        ("text", &query.text),
+        ("who", &query.who),
+    ] {
         if text.as_ref().is_some_and(|text| text.len() > LONGEST) {
             return Err(value_errors::too_many_bytes(field, LONGEST));
         }
     }
     let (before, limit) = (query.paging.after()?, query.paging.limit);
     query.paging.cursor = None;
+    let namespace = query.namespace.clone();
     let Answers { answers, mut missing } =
         member_questions::ask_all(app, sender, Entries(query, before)).await;
     if let Some((_, Err(error))) = answers
@@ -73,7 +78,10 @@ pub async fn page(
         }
     }
     all.cold_sort_by_key(|(place, _)| Reverse(*place));
-    let page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
+    let mut page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
+    // Members of 0.8.0 do not know this filter.
+    page.items
+        .retain(|entry| audit::is_in(namespace.as_deref(), entry));
     Ok(Page { missing, ..page })
 }
 

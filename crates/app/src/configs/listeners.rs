@@ -3,6 +3,7 @@
 //! Members only say what their listeners have. The member that asks judges all of them by its own releases, so that the
 //! counts refer to one version.
 
+use rollcall_node::ApplicationName;
 use std::collections::HashMap;
 
 use rollcall_api_types::configurations::{
@@ -51,6 +52,9 @@ pub struct Listening {
     tag: Option<SmolStr>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) app: Option<SmolStr>,
+    /// The name of its machine token, if it says no name of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    token: Option<SmolStr>,
     sdk: Option<SmolStr>,
     pub(crate) md5: Option<String>,
     waited: u64,
@@ -112,6 +116,11 @@ impl Question for ListenersQuestion {
 
 impl Listening {
     fn new(progress: ListenerProgress, key: &ConfigurationKey, node: &Node, now: Now) -> Self {
+        let said = progress.client.app.as_deref().unwrap_or_default();
+        let (app, token) = match ApplicationName::of(said, &progress.client.identity) {
+            Some(ApplicationName::Token(name)) => (None, Some(name)),
+            name => (name.and_then(ApplicationName::own), None),
+        };
         Listening {
             receives_secrets: node
                 .rights()
@@ -119,7 +128,8 @@ impl Listening {
             number: progress.number,
             ip: progress.client.ip,
             tag: progress.client.tag,
-            app: progress.client.app,
+            app,
+            token,
             sdk: progress.client.sdk,
             md5: progress.md5.map(|md5| hex(&md5)),
             waited: progress.waited.0,
@@ -148,7 +158,7 @@ impl Listening {
 
     /// Its address and its application, for people.
     pub(crate) fn label(&self) -> String {
-        match &self.app {
+        match self.app.as_ref().or(self.token.as_ref()) {
             Some(application) => format!("{} {application}", self.ip),
             None => self.ip.to_string(),
         }
@@ -194,7 +204,7 @@ impl Listening {
         ConfigurationListener {
             id: format!("{kind}-{}", self.number),
             ip: self.ip.into(),
-            application: self.app.map(String::from),
+            application: self.app.or(self.token).map(String::from),
             sdk: self.sdk.map(String::from),
             tag: self.tag.map(String::from),
             node: node.to_owned(),

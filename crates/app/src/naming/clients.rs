@@ -2,6 +2,7 @@
 //!
 //! A caller who may not read the state of the cluster sees a client only if it uses something that the caller may read.
 
+use rollcall_node::ApplicationName;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
@@ -67,15 +68,16 @@ impl ClientFilter {
     /// `registers_there` tells whether the client has an instance at the address. Behind NAT, or with several network
     /// interfaces, that is not the address of its connection.
     pub(super) fn has(&self, client: &LocalClient, registers_there: impl FnOnce() -> bool) -> bool {
+        let application = client.application().map(ApplicationName::shown);
         let texts = [
             client.id(),
             client.ip(),
             client.agent(),
-            client.application().unwrap_or_default(),
+            application.as_deref().unwrap_or_default(),
         ];
         self.application
             .as_deref()
-            .is_none_or(|name| client.application().is_some_and(|own| glob::matches(name, own)))
+            .is_none_or(|name| application.as_deref().is_some_and(|own| glob::matches(name, own)))
             && texts.into_iter().any(|text| self.text.is_in(text))
             && (self.ip.has(client.ip())
                 || client.remote_ip().is_some_and(|ip| self.ip.has(ip))
@@ -103,9 +105,9 @@ impl Client {
         }
     }
 
-    pub(super) fn application(&self) -> Option<&str> {
+    pub(super) fn application(&self) -> Option<SmolStr> {
         match self {
-            Client::Pushed(client) => client.application(),
+            Client::Pushed(client) => client.application().map(ApplicationName::shown),
             Client::Polling(..) => None,
         }
     }
@@ -132,7 +134,7 @@ pub(super) fn identity(node: &Node, client: &LocalClient) -> ClientIdentity {
             .connection()
             .map_or(ClientTransport::Udp, |_| ClientTransport::Grpc),
         ip: client.ip().to_owned(),
-        application: client.application().map(str::to_owned),
+        application: client.application().map(|name| name.shown().into()),
         sdk: Some(client.agent())
             .filter(|sdk| !sdk.is_empty())
             .map(str::to_owned),

@@ -1,5 +1,6 @@
 //! Finds out who subscribes to whom, from the subscriptions at all members.
 
+use rollcall_node::ApplicationName;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::naming::{Graph, GraphBasis, GraphCaller, GraphEdge, GraphQuery};
@@ -229,8 +230,7 @@ impl Neighbours {
     }
 
     fn has(&self, client: &LocalClient) -> bool {
-        self.clients.contains(client.id())
-            || (client.application().is_none() && self.ips.contains(client.ip()))
+        self.clients.contains(client.id()) || (own_name(client).is_none() && self.ips.contains(client.ip()))
     }
 
     fn may_stand_for(&self, caller: &GraphCaller) -> bool {
@@ -327,14 +327,14 @@ fn callers(
         .collect();
     services.dedup();
     services.retain(|service| scope.shows(service));
-    if services.len() > CALLERS_MAX && client.application().is_some() {
+    if services.len() > CALLERS_MAX && own_name(client).is_some() {
         services.retain(|service| Some(service) == focus);
     }
     let registered = services
         .iter()
         .map(names::name_of)
         .map(|service| GraphCaller::Service { service });
-    match (services.is_empty(), client.application().map(str::to_owned)) {
+    match (services.is_empty(), own_name(client)) {
         (false, _) => registered
             .map(|caller| (caller, GraphBasis::Connection))
             .collect(),
@@ -348,6 +348,14 @@ fn callers(
             GraphBasis::Ip,
         )],
     }
+}
+
+/// The name of a token would join all applications that share it.
+fn own_name(client: &LocalClient) -> Option<String> {
+    client
+        .application()
+        .and_then(ApplicationName::own)
+        .map(String::from)
 }
 
 #[cfg(test)]

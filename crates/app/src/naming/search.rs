@@ -289,7 +289,7 @@ impl Question for Wanted {
                 .filter_map(Client::application)
                 .filter(|name| self.text.is_in(name))
             {
-                *applications.entry(name.to_owned()).or_default() += 1;
+                *applications.entry(name.into()).or_default() += 1;
             }
             all.retain(|client| self.has_client(client));
             all.sort_unstable_by(|a, b| a.order().cmp(&b.order()));

@@ -1,5 +1,6 @@
 //! Finds the listeners to the files of a rollout at all members, joins them with instances, and asks their health paths.
 
+use rollcall_node::ApplicationName;
 use std::collections::BTreeSet;
 
 use futures_util::future::{OptionFuture, join};
@@ -73,11 +74,12 @@ fn publisher(node: &Node, client: &LocalClient) -> Option<Publisher> {
     let endpoints: BTreeSet<_> = published
         .map(|(_, own)| Endpoint::new(&own.ip, own.port))
         .collect();
-    let says_more = |own: &Endpoint| client.application().is_some() || !host::is_same(own.ip(), client.ip());
+    let application = client.application().and_then(ApplicationName::own);
+    let says_more = |own: &Endpoint| application.is_some() || !host::is_same(own.ip(), client.ip());
     endpoints.iter().any(says_more).then(|| Publisher {
         ip: client.ip().into(),
         remote_ip: client.remote_ip().filter(|ip| *ip != client.ip()).map(Into::into),
-        application: client.application().map(Into::into),
+        application,
         endpoints,
     })
 }

@@ -1,5 +1,6 @@
 //! Tells the changes that a failed instance has fetched from those of other applications at its address.
 
+use rollcall_node::ApplicationName;
 use std::collections::BTreeMap;
 
 use rollcall_api_types::U64;
@@ -17,8 +18,6 @@ use crate::request::sender::Sender;
 
 /// Largest number of listeners that a member names for one instance.
 const MAX_EACH: usize = 100;
-/// What clients say that have no name for their application.
-const NO_NAMES: [&str; 3] = ["", "-", "unknown"];
 
 /// Asks a member who has made these fetches.
 #[derive(Debug, Serialize, Deserialize)]
@@ -54,7 +53,8 @@ impl Question for FetchersHere {
                 };
                 Fetcher {
                     version: fetch.version,
-                    application: (fetch.listener.application.clone()).filter(|it| !NO_NAMES.contains(&&**it)),
+                    application: (fetch.listener.application.clone())
+                        .filter(|it| ApplicationName::said(it).is_some()),
                     runs,
                 }
             };

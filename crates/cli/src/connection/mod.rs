@@ -163,10 +163,9 @@ impl Connection {
                     let colon = if why.is_empty() { "" } else { ": " };
                     format!("{origin} asks for a login, and this command has no token{colon}{why}")
                 }
-                // The words of Nacos for a missing permission.
+                // The words of Nacos for an account that has ended.
                 (Some(denial), _) if denial.contains("authorization failed") => format!(
-                    "{origin} accepts the token, but it lacks a permission: commands read before they write, so they \
-                     need r, and for a change also w. A locked or removed user gets the same response"
+                    "{origin} refuses the token: its account is locked or removed, or may not reach all that the command names"
                 ),
                 (Some(denial), _) => format!("{origin} refuses the token: {denial}"),
             };

@@ -1,5 +1,7 @@
 //! Why a request has no good response, and the repetition of requests that may succeed later.
 
+use percent_encoding::percent_decode;
+use rollcall_api_types::administration::NEEDS;
 use std::time::Duration;
 
 use reqwest::{Method, Request, Response, StatusCode};
@@ -95,6 +97,15 @@ impl Refusal {
     /// Reads a response that is no success. The text is the message of the native API, or else the whole body.
     pub(super) async fn of(origin: &str, response: Response, repetition: Repetition) -> Self {
         let status = response.status();
+        if let Some(right) = response.headers().get(NEEDS) {
+            let right = percent_decode(right.as_bytes()).decode_utf8_lossy();
+            return Refusal {
+                status: Some(status),
+                code: Some(ErrorCode::Forbidden),
+                repetition,
+                ..Refusal::new(format_args!("this call needs {right}"))
+            };
+        }
         let body = response.text().await.unwrap_or_default();
         let error = serde_json::from_str::<ApiError>(&body).ok();
         let is_unconfirmed = error

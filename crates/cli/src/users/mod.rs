@@ -1,63 +1,68 @@
 //! `rollcall users`, `roles`, `rights`, `tokens`, `who-can` and `audit`.
 
+mod add_app;
+mod audit;
 pub(crate) mod error;
 mod restarts;
 mod table;
 
+use self::add_app::AddApp;
+use self::audit::Audit;
 use std::io::{IsTerminal, stdout};
 
-use clap::{Arg, ArgAction, ArgMatches, Command};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use reqwest::Method;
 use rollcall_api_types::Time;
 use rollcall_core::Millis;
-use rollcall_users::audit_entry::Found;
+
 use rollcall_wire::timestamp::timestamp;
 use serde_json::Value;
 
 use self::error::UsersError;
-use self::table::{AUDIT, Input, ROWS, Row, SET_PASSWORD, WHO_CAN};
+use self::table::{Input, ROWS, Row, SET_PASSWORD, WHO_CAN};
 use crate::common_flags::json;
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::output::table::{Table, cell};
-use crate::output::times::{exact, past};
+use crate::output::times::exact;
 use crate::output::{Output, note};
 use crate::password::read_secret;
 
 /// The subcommand that does the same as its parent.
 const LIST: &str = "list";
-/// The most entries of the audit log that a node returns.
-const MAX_AUDIT_ENTRIES: &str = "5000";
+const AUDIT: &str = "audit";
+const TOKENS: &str = "tokens";
+const ADD_APP: &str = "add-app";
 
 /// Describes the commands.
 pub(crate) fn describe() -> Vec<Command> {
-    let since = Arg::new("since")
-        .long("since")
-        .value_name("time")
-        .value_parser(past);
     let one = |name, row: &Row| {
-        let command = Command::new(name)
+        Command::new(name)
             .about(row.about)
             .after_help(restarts::help(row.name))
-            .args(row.inputs.iter().filter_map(argument));
-        match row.name {
-            AUDIT => command
-                .arg(since.clone().help("only from then on, such as 2h"))
-                .arg(json().hide(true)),
-            _ => command.args((!row.columns.is_empty()).then(json)),
-        }
+            .args(row.inputs.iter().filter_map(argument))
+            .args((!row.columns.is_empty()).then(json))
     };
+    let add_app = AddApp::augment_args(Command::new(ADD_APP))
+        .about("Creates the role and the machine token of an application, unless they exist");
+    let audit = Audit::augment_args(Command::new(AUDIT))
+        .about("Prints the newest entries of the audit logs of all members, as lines of JSON")
+        .arg(json().hide(true));
     let with_those_below = |top: &Row| {
         let below = ROWS
             .iter()
             .filter_map(|row| Some(one(row.name.strip_prefix(top.name)?.strip_prefix(' ')?, row)));
         let below: Vec<_> = below.collect();
         let list = (!below.is_empty()).then(|| one(LIST, top).about("Lists them"));
-        one(top.name, top).subcommands(list).subcommands(below)
+        one(top.name, top)
+            .subcommands(list)
+            .subcommands(below)
+            .subcommands((top.name == TOKENS).then(|| add_app.clone()))
     };
     ROWS.iter()
         .filter(|row| !row.name.contains(' '))
         .map(with_those_below)
+        .chain([audit])
         .collect()
 }
 
@@ -80,6 +85,21 @@ pub(crate) async fn run(
     words: &[&str],
     arguments: &ArgMatches,
 ) -> Result<Output, CommandError> {
+    match words {
+        [AUDIT] => {
+            return Audit::from_arg_matches(arguments)
+                .map_err(UsersError::Arguments)?
+                .run(call)
+                .await;
+        }
+        [TOKENS, ADD_APP] => {
+            return AddApp::from_arg_matches(arguments)
+                .map_err(UsersError::Arguments)?
+                .run(call)
+                .await;
+        }
+        _ => {}
+    }
     let name = words.strip_suffix(&[LIST]).unwrap_or(words).join(" ");
     let row = ROWS
         .iter()
@@ -100,14 +120,10 @@ pub(crate) async fn run(
 async fn send(
     call: &Invocation,
     row: &Row,
-    mut form: Vec<(&'static str, String)>,
+    form: Vec<(&'static str, String)>,
     arguments: &ArgMatches,
 ) -> Result<Output, UsersError> {
     let client = &call.connection;
-    let since = arguments.try_get_one::<Time>("since").ok().flatten().copied();
-    if since.is_some() && !arguments.contains_id("limit") {
-        form.push(("limit", MAX_AUDIT_ENTRIES.into()));
-    }
     let (method, path) = row.request;
     let request = client.request(
         method.parse().unwrap_or(Method::GET),
@@ -126,10 +142,9 @@ async fn send(
         note(format_args!("note: {advice}"));
     }
     let text = response.text().await?;
-    let output = match (row.name, row.columns) {
-        (AUDIT, _) => serde_json::from_str(&text).map(|found| audit_lines(found, since)),
-        (_, "") => Ok(Output::line(&text)),
-        (_, columns) => serde_json::from_str(&text).map(|items: Vec<Value>| match call.json {
+    let output = match row.columns {
+        "" => Ok(Output::line(&text)),
+        columns => serde_json::from_str(&text).map(|items: Vec<Value>| match call.json {
             true => Output::json(&items),
             false => table(columns, &items),
         }),
@@ -157,19 +172,6 @@ fn form(row: &Row, arguments: &ArgMatches) -> Result<Vec<(&'static str, String)>
         form.extend(value.map(|value| (name, value)));
     }
     Ok(form)
-}
-
-fn audit_lines(found: Found, since: Option<Time>) -> Output {
-    for member in found.missing {
-        note(format_args!(
-            "{member} has not answered, so its entries are missing"
-        ));
-    }
-    let wanted = found
-        .entries
-        .iter()
-        .filter(|entry| entry.time.parse().ok() >= since);
-    Output::Text(wanted.map(|entry| entry.line() + "\n").collect())
 }
 
 /// Scripts read these tables, so only a terminal gets the headings and times of the other tables.

@@ -56,15 +56,13 @@ pub(super) const REMOVE_USER: &str = "users remove";
 pub(super) const REMOVE_TOKEN: &str = "tokens remove";
 pub(super) const ROTATE_KEY: &str = "tokens rotate-key";
 
-/// The command that prints lines of JSON.
-pub(super) const AUDIT: &str = "audit";
 /// The command whose resource may have the name of a namespace.
 pub(super) const WHO_CAN: &str = "who-can";
 
 const USER: Input = Word("username", "name of the user");
 const ROLE: Input = Word(
     "role",
-    "name of the role. ROLE_VIEWER, ROLE_OPERATOR and ROLE_ADMIN are built in",
+    "name of the role. ROLE_VIEWER, ROLE_OPERATOR, ROLE_AUDITOR and ROLE_ADMIN are built in",
 );
 const TOKEN: Input = Word("tokenName", "name of the machine token");
 const ROLES: Input = Named("roles", "roles, separated by commas");
@@ -118,9 +116,6 @@ pub(super) static ROWS: &[Row] = &[
     row(ROTATE_KEY, ("POST", "tokenKey"), &[], "",
         "Makes a new key for tokens of users. The former key is valid until the next rotation"),
     row(WHO_CAN, ("GET", "whoCan"),
-        &[Word("action", "read or write"), Word("resource", "such as dev:DEFAULT_GROUP:naming/orders, cluster, or users")],
+        &[Word("action", "read or write"), Word("resource", "such as dev:DEFAULT_GROUP:naming/orders, cluster, users, or audit")],
         "kind name", "Lists the users and machine tokens that may do something"),
-    row(AUDIT, ("GET", "audit"),
-        &[Named("contains", "text that the entries must have"), Named("limit", "number of entries [default: 100]")], "",
-        "Prints the newest entries of the audit logs of all members, as lines of JSON"),
-];
+    ];

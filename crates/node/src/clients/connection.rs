@@ -1,6 +1,7 @@
 //! One connection of a client: its subscriptions, the messages that the client has not answered, and the time of the
 //! last sign of life.
 
+use crate::clients::ApplicationName;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -136,6 +137,18 @@ impl Connection {
     /// Who has sent the last request that needed a right.
     pub(crate) fn identity(&self) -> Identity {
         self.identities.lock().last().cloned().unwrap_or_default()
+    }
+
+    /// The name of its application.
+    pub(crate) fn application(&self) -> Option<ApplicationName> {
+        ApplicationName::of(&self.info.app, &self.identity())
+    }
+
+    /// What the client has sent when it connected, with the name under which lists show it.
+    pub(crate) fn shown_info(&self) -> ConnectionInfo {
+        let mut info = self.info.clone();
+        info.app = self.application().map_or(info.app, ApplicationName::shown);
+        info
     }
 
     /// All who have sent requests that needed a right. The instances of the connection may belong to each of them.

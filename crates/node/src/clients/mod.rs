@@ -1,5 +1,6 @@
 //! Clients with a connection, and the instances that they register.
 
+mod application_name;
 pub(crate) mod close_reason;
 pub(crate) mod connection;
 mod connection_limits;
@@ -17,6 +18,7 @@ use rollcall_core::sdk::Sdk;
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
+pub use application_name::ApplicationName;
 pub use close_reason::CloseReason;
 pub use connection::PushKind;
 pub use deregistrations::PendingRemoval;

@@ -1,5 +1,6 @@
 //! Tells operators who subscribes, and whether each subscriber has the current list.
 
+use crate::clients::ApplicationName;
 use rollcall_core::{Now, ServiceKey};
 use smol_str::SmolStr;
 
@@ -43,8 +44,8 @@ impl Pushes {
         connected.chain(polling).collect()
     }
 
-    /// The name of the application at an address that subscribes over UDP; may be empty.
-    pub(crate) fn udp_application(&self, target: &UdpTarget) -> SmolStr {
+    /// The name of the application at an address that subscribes over UDP.
+    pub(crate) fn udp_application(&self, target: &UdpTarget) -> Option<ApplicationName> {
         self.udp.application(target)
     }
 

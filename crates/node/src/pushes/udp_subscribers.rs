@@ -1,5 +1,6 @@
 //! The addresses of 1.x clients that subscribe over UDP, and their unacknowledged pushes.
 
+use crate::clients::ApplicationName;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -171,7 +172,7 @@ struct Target {
     /// Name and version of the client.
     agent: SmolStr,
     /// Name of its application in its last poll.
-    app: SmolStr,
+    app: Option<ApplicationName>,
 }
 
 /// Unacknowledged pushes, by deadline, and by address and stamp.
@@ -225,7 +226,7 @@ impl Targets {
         match self.table.get_mut(target) {
             Some(entry) => {
                 entry.last_poll = now;
-                entry.app = poll.app.clone();
+                entry.app = ApplicationName::of(&poll.app, &poll.identity);
                 let is_new = !entry.services.contains_key(poll.service);
                 if is_new && is_full {
                     return false;
@@ -246,7 +247,7 @@ impl Targets {
                     look: end,
                     last_poll: now,
                     agent: poll.agent.clone(),
-                    app: poll.app.clone(),
+                    app: ApplicationName::of(&poll.app, &poll.identity),
                 };
                 self.table.insert(target.clone(), entry);
                 self.looks.insert((end, target.clone()));
@@ -328,14 +329,9 @@ impl UdpTargets {
         Some((entry.agent.clone(), entry.last_poll, services))
     }
 
-    /// The name of the application at an address; may be empty.
-    pub(super) fn application(&self, target: &UdpTarget) -> SmolStr {
-        let targets = self.targets.lock();
-        targets
-            .table
-            .get(target)
-            .map(|entry| entry.app.clone())
-            .unwrap_or_default()
+    /// The name of the application at an address.
+    pub(super) fn application(&self, target: &UdpTarget) -> Option<ApplicationName> {
+        self.targets.lock().table.get(target)?.app.clone()
     }
 
     pub(super) fn metrics(&self, out: &mut Metrics) {

@@ -82,14 +82,14 @@ pub struct ServiceSubscriber {
 }
 
 impl ServiceSubscriber {
-    fn connected(service: ServiceKey, info: &ConnectionInfo) -> Self {
+    fn connected(service: ServiceKey, info: ConnectionInfo) -> Self {
         ServiceSubscriber {
             service,
-            client: info.text_id.clone(),
-            ip: info.client_ip.clone(),
+            client: info.text_id,
+            ip: info.client_ip,
             port: 0,
-            agent: info.client_version.clone(),
-            app: info.app.clone(),
+            agent: info.client_version,
+            app: info.app,
         }
     }
 
@@ -165,7 +165,7 @@ impl Reports {
     pub fn client(&self, id: &str, now: Now) -> Option<ClientStatus> {
         let date = |time| self.context.registry.clock().date_of(time, now);
         let (updated, kind) = match self.find_client(id)? {
-            Found::Connection(c) => (date(c.client.number), ClientKind::Connection(c.info.clone())),
+            Found::Connection(c) => (date(c.client.number), ClientKind::Connection(c.shown_info())),
             Found::Remote(client) => {
                 self.context.registry.publications_of(client)?;
                 (date(client.number), ClientKind::Remote)
@@ -219,7 +219,7 @@ impl Reports {
                 let services = services.into_iter();
                 Some(
                     services
-                        .map(|service| ServiceSubscriber::connected(service, &connection.info))
+                        .map(|service| ServiceSubscriber::connected(service, connection.shown_info()))
                         .collect(),
                 )
             }
@@ -276,7 +276,7 @@ impl Reports {
         for service in services {
             let (connected, polling) = self.pushes.subscribers(service);
             let connections = connected.into_iter().filter_map(|id| self.connections.get(id));
-            found.extend(connections.map(|c| ServiceSubscriber::connected(service.clone(), &c.info)));
+            found.extend(connections.map(|c| ServiceSubscriber::connected(service.clone(), c.shown_info())));
             targets.extend(polling);
         }
         for target in targets {
@@ -301,7 +301,7 @@ impl Reports {
         let connections = self.connections.all().into_iter();
         connections
             .map(|c| ConnectionStatus {
-                info: c.info.clone(),
+                info: c.shown_info(),
                 // The number of a client is a hybrid time.
                 opened: self.context.registry.clock().date_of(c.client.number, now),
                 idle: c.idle(now.mono),

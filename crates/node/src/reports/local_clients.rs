@@ -1,5 +1,6 @@
 //! The clients that this node pushes to, and their subscriptions.
 
+use crate::clients::ApplicationName;
 use std::sync::Arc;
 
 use rollcall_core::registry::ClientId;
@@ -28,7 +29,7 @@ struct Poller {
     id: SmolStr,
     target: UdpTarget,
     agent: SmolStr,
-    app: SmolStr,
+    app: Option<ApplicationName>,
     last_poll: Millis,
     services: Vec<ServiceKey>,
 }
@@ -75,13 +76,12 @@ impl LocalClient {
         }
     }
 
-    /// Name of the application. SDKs send a placeholder when it is not set.
-    pub fn application(&self) -> Option<&str> {
-        let name = match &self.0 {
-            Channel::Connection(connection) => connection.info.app.as_str(),
-            Channel::Udp(poller) => poller.app.as_str(),
-        };
-        (!["", "-", "unknown"].contains(&name)).then_some(name)
+    /// Name of the application.
+    pub fn application(&self) -> Option<ApplicationName> {
+        match &self.0 {
+            Channel::Connection(connection) => connection.application(),
+            Channel::Udp(poller) => poller.app.clone(),
+        }
     }
 
     /// The connection, and the id under which it publishes.

@@ -10,6 +10,9 @@ use crate::call::Subject;
 use crate::rights::identity::{Denial, Identity, Session};
 use crate::rights::permission::{Access, Permission};
 
+/// The built-in role that reads the audit log, and nothing else.
+pub const AUDITOR: &str = "ROLE_AUDITOR";
+
 /// What an account may do beyond its permissions. Each rank includes those before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum Rank {
@@ -50,6 +53,7 @@ impl Account {
     pub fn may(&self, access: Access, subject: Subject<'_>) -> bool {
         let needed = match (subject, access) {
             (Subject::Public | Subject::Namespaces, _) => Some(Rank::Client),
+            (Subject::AuditLog, Access::Read) if self.roles.contains(AUDITOR) => Some(Rank::Client),
             (subject, _) if subject.is_for_administrators() => Some(Rank::Administrator),
             (Subject::Secrets { .. }, Access::Read) => None,
             (Subject::Secrets { .. }, Access::Write) => Some(Rank::Administrator),

@@ -18,7 +18,7 @@ use crate::call::{Call, Subject, Verb};
 use crate::config::{Login, NodeConfig};
 use crate::error::NodeError;
 use crate::operators::access::OperatorAccess;
-pub use crate::rights::accounts::{Account, Accounts, Rank, Scope};
+pub use crate::rights::accounts::{AUDITOR, Account, Accounts, Rank, Scope};
 pub use crate::rights::identity::{ANONYMOUS, Denial, Identity, Session};
 pub use crate::rights::permission::{Access, Permission, PermissionError, subject_of};
 

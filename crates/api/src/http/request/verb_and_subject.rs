@@ -70,7 +70,9 @@ pub(crate) const LOG_IN: RouteVerb = RouteVerb::Always(Verb::Connect);
 pub const CLUSTER: RouteSubject = RouteSubject::Always(Subject::Cluster, "cluster");
 /// What everybody may know.
 pub const PUBLIC: RouteSubject = RouteSubject::Always(Subject::Public, "public");
-/// Users, rights, tokens, the audit log, and backups.
+/// The audit log.
+pub const AUDIT_LOG: RouteSubject = RouteSubject::Always(Subject::AuditLog, "users");
+/// Users, rights, tokens, and backups.
 pub const USERS: RouteSubject = RouteSubject::Always(Subject::Users, "users");
 /// The first administrator.
 pub const FIRST_ADMINISTRATOR: RouteSubject = RouteSubject::Always(Subject::FirstAdministrator, "users");

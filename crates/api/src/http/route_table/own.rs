@@ -7,8 +7,8 @@ use crate::http::cluster::connections;
 use crate::http::naming::service;
 use crate::http::request::route_class::ADMIN;
 use crate::http::request::verb_and_subject::{
-    ANY_CONFIGURATIONS, CLUSTER, CONFIGURATION, CONFIGURATIONS, OPERATE, READ, SERVICE, SERVICE_OR_ALL,
-    SERVICE_OR_NAMESPACE, USERS, WRITE,
+    ANY_CONFIGURATIONS, AUDIT_LOG, CLUSTER, CONFIGURATION, CONFIGURATIONS, OPERATE, READ, SERVICE,
+    SERVICE_OR_ALL, SERVICE_OR_NAMESPACE, USERS, WRITE,
 };
 use crate::http::route::{Route, route};
 use crate::http::{configs, rollcall};
@@ -63,5 +63,5 @@ pub(crate) static OWN_PATHS: &[Route] = &[
         POST(ADMIN OPERATE USERS) rollcall::tokens::ADD,
         DELETE(ADMIN OPERATE USERS) rollcall::tokens::REMOVE),
     process!(V1, "/rollcall/tokenKey", POST(ADMIN OPERATE USERS) rollcall::tokens::ROTATE_KEY),
-    process!(V1, "/rollcall/audit", GET(ADMIN READ USERS) rollcall::audit::LIST),
+    process!(V1, "/rollcall/audit", GET(ADMIN READ AUDIT_LOG) rollcall::audit::LIST),
 ];

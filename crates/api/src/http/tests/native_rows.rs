@@ -82,7 +82,9 @@ pub(super) fn calls() -> Vec<Call> {
             .unwrap_or_else(|error| panic!("{}?{query}: {error}", row.call_name()));
         let kind = match decoded.subject() {
             Subject::Public => Kind::Public,
-            Subject::Users | Subject::Password(_) | Subject::FirstAdministrator => Kind::Users,
+            Subject::Users | Subject::AuditLog | Subject::Password(_) | Subject::FirstAdministrator => {
+                Kind::Users
+            }
             Subject::Cluster => Kind::Cluster,
             Subject::Namespace(_) => Kind::Namespace,
             Subject::Namespaces => Kind::Namespaces,

@@ -8,7 +8,7 @@ use rollcall_node::{Subject, Verb};
 use crate::native::{Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
-    vec![row::<ListAudit, _>(Verb::Read, |_| Subject::Users, list).in_every_state()]
+    vec![row::<ListAudit, _>(Verb::Read, |_| Subject::AuditLog, list).in_every_state()]
 }
 
 async fn list(request: Request<ListAudit>) -> Result<Page<AuditEntry>, Failure> {

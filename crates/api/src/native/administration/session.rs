@@ -76,6 +76,7 @@ fn session(app: &HttpApp, identity: &Identity) -> Session {
             operate: app.is_open_to_operators() || operates,
         },
         may_administer: app.is_open_to_operators() || proven.may(Access::Write, Subject::Users),
+        may_audit: app.is_open_to_operators() || proven.may(Access::Read, Subject::AuditLog),
         needs_administrator: rights.has_accounts() && !app.users().directory().has_administrator(),
         cluster: app.settings().cluster_name.clone(),
         node: node.address().to_owned(),

@@ -12,7 +12,7 @@ use rollcall_node::rights::Permission;
 use rollcall_transfer::import::dump::Record;
 use rollcall_transfer::import::permissions::regular_expression_rule;
 use rollcall_transfer::import::protocol::{Options, Policy};
-use rollcall_users::validation::{self, RANKS};
+use rollcall_users::validation;
 
 use super::ImportError;
 use super::pipeline::Pipeline;
@@ -202,7 +202,7 @@ pub(crate) fn broken_permission_rule(resource: &str, action: &str) -> Option<Str
 
 /// Why a role with this name cannot come.
 pub(crate) fn broken_role_rule(role: &str) -> Option<String> {
-    if role != ADMINISTRATOR && RANKS.iter().any(|(name, _)| *name == role) {
+    if role != ADMINISTRATOR && validation::is_built_in(role) {
         return Some("here this name gives rights in all namespaces. Rename the role".to_owned());
     }
     validation::name("role", role)
