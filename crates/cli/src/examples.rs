@@ -45,7 +45,6 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "rollcall config put orders.yaml new.yaml -n prod --check --note 'raise the pool size'",
     "rollcall config put orders.yaml new.yaml -n prod --dry-run",
     "rollcall config edit orders.yaml -n test --check",
-    "rollcall config apply ./config --source team/shop --prune --dry-run",
     "rollcall config search redis-old -A",
     "rollcall config diff app.yaml new.yaml",
     "rollcall config diff -n test --against prod",

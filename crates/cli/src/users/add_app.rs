@@ -27,13 +27,13 @@ pub(super) struct AddApp {
     name: String,
     #[command(flatten)]
     within: InNamespace,
-    /// data ids that it reads. It gets the secrets of the first [default: NAME.yml,application.yml]
+    /// data ids; the first with its secrets [default: NAME.yml,application.yml]
     #[arg(long, value_name = "ids", value_delimiter = ',', value_parser = one_name)]
     configs: Vec<String>,
     /// name of the machine token [default: NAME]
     #[arg(long, value_name = "name", value_parser = one_name)]
     token_name: Option<String>,
-    /// write the token to this new file, which only you can read, and do not print it
+    /// write the token to this new, private file, and do not print it
     #[arg(long, value_name = "path")]
     save: Option<PathBuf>,
 }

@@ -46,8 +46,9 @@ const OPEN: [&str; 14] = [
 /// The same, but not in v3.
 const OPEN_BEFORE_V3: [&str; 5] = ["/metrics", "/switches", "/checkers", "/ids", "/idInfo"];
 /// Native calls that need both rights, so that neither the reader nor the writer may make them.
-const READ_AND_WRITE: [&str; 2] = [
+const READ_AND_WRITE: [&str; 3] = [
     "POST /rollcall/v1/proposal/reject?",
+    "POST /rollcall/v1/rollout?",
     "DELETE /rollcall/v1/rollout?",
 ];
 /// Parts of paths about the data of one namespace.
