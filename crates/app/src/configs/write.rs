@@ -214,7 +214,9 @@ impl Configurations {
             .zip(listeners.iter().map(Listeners::reach))
             .collect();
         let is_undo = exemption.reverts;
-        let violation = match self.write(command(ruled, exemption)).await? {
+        let command = command(ruled, exemption);
+        let is_set = matches!(command, Command::Together(..));
+        let violation = match self.write(command).await? {
             Outcome::Forbidden(violation) => violation,
             outcome => return self.accepted(outcome),
         };
@@ -222,7 +224,7 @@ impl Configurations {
         Err(self.refuse(RuleRefusal {
             listeners: refused.map_or(Listeners::Present, |(_, listeners)| listeners),
             is_undo,
-            is_set: keys.len() > 1,
+            is_set,
             ..RuleRefusal::from(*violation)
         }))
     }

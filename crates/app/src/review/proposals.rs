@@ -52,6 +52,7 @@ impl Proposals<'_> {
     /// # Errors
     /// Also those of a publication, a caller without a login, and too many proposals.
     pub async fn open(self, name: &Name, body: ProposalBody) -> Result<U64, RequestError> {
+        key_of(name)?;
         let (author, namespace) = (self.author()?, name.namespace.as_str());
         let (plan, replaces) = (body.plan.clone(), body.replaces);
         let note = remark("note", body.note.clone())?.map(String::from);

@@ -138,7 +138,7 @@ async fn since(
     let too_old = |why: &str| {
         ApiError::conflict(format_args!("the history does not reach back to {time}: {why}")).at("since")
     };
-    if time.0 < app.executor().now().cutoff(life).0 {
+    if time.0 < (app.executor().now().wall - life).0 {
         return Err(too_old("that is beyond the setting history_life").into());
     }
     let (namespace, query, scope) = (
