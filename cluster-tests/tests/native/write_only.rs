@@ -129,6 +129,12 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write("DELETE configuration?name=c&baseVersion=0", Value::Null, 409).await?;
     write("POST rollout?name=c", content(base), 403).await?;
     write("PUT rollout?name=c", json!({"id": "1", "action": "abort"}), 403).await?;
+    let set = json!({"items": [{"name": "c", "content": "x", "baseVersion": base}]});
+    write("POST changes", set, 403).await?;
+    let id = first.as_str().context("no version")?;
+    write(&format!("POST change/undo?id={id}"), json!({}), 404).await?;
+    let saved = admin.get(&format!("changes/export?id={id}")).await?;
+    write("POST changes/take-over", json!({"file": saved.to_string()}), 403).await?;
     write("POST configurations/import", Value::Null, 400).await?;
     write("POST configurations/unpack", Value::Null, 400).await?;
     let baselines = json!({"items": [{"group": "DEFAULT_GROUP", "name": "c", "baseline": {}}]});

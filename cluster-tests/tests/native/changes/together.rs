@@ -393,7 +393,7 @@ async fn a_viewer_lists_the_changes_of_twenty_days_ago_with_approvers_and_keys()
     );
     assert_eq!(viewer.api.all(&space.path("changes?limit=1")).await?.len(), 3);
     viewer
-        .runs("diff --since 60d --save old.json", 1, &["does not reach back"])
+        .runs("diff --since 40d --save old.json", 1, &["does not reach back"])
         .await
         .map(drop)
 }

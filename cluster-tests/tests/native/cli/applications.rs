@@ -70,7 +70,7 @@ async fn one_command_gives_an_application_its_narrow_token_and_a_second_run_chan
     admin
         .fails(&format!("{add}x -n {id} --save pay.token"), 1, "pay.token exists")
         .await?;
-    admin.fails(&format!("{add}'*' -n {id}"), 2, "without *").await?;
+    admin.fails(&format!("{add}'*' -n {id}"), 64, "without *").await?;
     assert_eq!(
         (state().await?, std::fs::read_to_string(file)?),
         (first, token.clone())

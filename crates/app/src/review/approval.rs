@@ -72,24 +72,7 @@ impl Proposals<'_> {
         };
         let details = details_of(query.id.0, open)?;
         let plan = details.iter().find_map(|details| details.plan.clone());
-        let with_content = Vec::from_iter(
-            open.files
-                .iter()
-                .filter(|file| !file.removes)
-                .map(|file| file.key.clone()),
-        );
-        let listeners = match plan {
-            Some(_) => {
-                configurations
-                    .listeners(&Vec::from_iter(with_content.iter().map(table_key)))
-                    .await
-            }
-            None => {
-                configurations
-                    .listeners_for_rules(&with_content, &exemption)
-                    .await
-            }
-        };
+        let listeners = self.listeners_of(open, plan.is_some(), &exemption).await;
         let mut in_steps = plan.is_some()
             && match listeners {
                 Listeners::Present => true,
@@ -146,6 +129,21 @@ impl Proposals<'_> {
                     return Err(not_open(query.id, None).into());
                 }
             }
+        }
+    }
+
+    /// Whether anybody listens to a file that gets a content. Without a plan, members are asked only if a rule needs that.
+    async fn listeners_of(self, open: &Proposal, has_plan: bool, exemption: &Exemption) -> Listeners {
+        let configurations = self.app.configurations();
+        let with_content = open.files.iter().filter(|file| !file.removes);
+        let keys = Vec::from_iter(with_content.map(|file| file.key.clone()));
+        match has_plan {
+            true => {
+                configurations
+                    .listeners(&Vec::from_iter(keys.iter().map(table_key)))
+                    .await
+            }
+            false => configurations.listeners_for_rules(&keys, exemption).await,
         }
     }
 

@@ -16,13 +16,13 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{Diff, History};
 use super::change_set::named;
-use super::{STANDARD, keys};
+use super::keys;
 use crate::error::CommandError;
 use crate::exit_code::FAILURE;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::short_name;
 use crate::output::times::exact;
-use crate::output::{Output, counted, note};
+use crate::output::{Output, STANDARD_OUTPUT, counted, note};
 
 /// `config history` without a data id.
 pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Outcome, CommandError> {
@@ -182,7 +182,7 @@ pub(super) async fn diff(call: &Invocation, arguments: &Diff) -> Result<Outcome,
 }
 
 fn save(file: &ChangeFile, path: &Path) -> Result<Output, CommandError> {
-    if path == Path::new(STANDARD) {
+    if path == Path::new(STANDARD_OUTPUT) {
         return Ok(Output::json(file));
     }
     let write = || {

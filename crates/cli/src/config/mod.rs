@@ -74,11 +74,8 @@ use crate::connection::author;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::short_name;
-use crate::output::{Output, note};
+use crate::output::{Output, STANDARD_OUTPUT, note};
 use crate::progress::Progress;
-
-/// Name of the file for standard input and output.
-const STANDARD: &str = "-";
 
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outcome, CommandError> {
@@ -264,7 +261,7 @@ async fn export(
     let request = request.query(&[("namespace", namespace)]).query(&filter);
     let mut response = server.open(request).await?;
     let unwritable = |error| CommandError::Write(file.to_owned(), error);
-    let mut new = (file != STANDARD)
+    let mut new = (file != STANDARD_OUTPUT)
         .then(|| NewFile::create(file))
         .transpose()
         .map_err(unwritable)?;
@@ -283,7 +280,7 @@ async fn export(
         .map_err(unwritable)?;
     reference_check::warn_of_export(&call.connection, namespace, &names).await;
     match tail.warning() {
-        Some(warning) if file == STANDARD => note(format_args!("warning: {warning}")),
+        Some(warning) if file == STANDARD_OUTPUT => note(format_args!("warning: {warning}")),
         Some(warning) => return Ok(format!("warning: {warning}\n")),
         None => {}
     }

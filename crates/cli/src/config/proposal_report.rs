@@ -172,7 +172,6 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
     let proposal = &found.proposal;
     let Proposal {
         id,
-        digest,
         details,
         name,
         author,
@@ -214,9 +213,15 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         }
         show_file(call, file).await?;
     }
-    if let Some(end) = &proposal.closed {
-        return Ok(outcome(proposal, end));
-    }
+    Ok(match &proposal.closed {
+        Some(end) => outcome(proposal, end),
+        None => next_step(proposal),
+    })
+}
+
+/// Says how an open proposal can go on.
+fn next_step(proposal: &Proposal) -> Output {
+    let Proposal { id, digest, name, .. } = proposal;
     let outdated = Vec::from_iter(
         proposal
             .files
@@ -224,7 +229,7 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
             .filter(|it| it.outdated)
             .map(|it| short_name(&it.name)),
     );
-    Ok(Output::line(match proposal.hidden_files {
+    Output::line(match proposal.hidden_files {
         Some(n_hidden) => format!("you may not read {n_hidden} of its files, and so cannot approve it"),
         None if !outdated.is_empty() => format!(
             "outdated: {} changed since. Its author replaces it by repeating `apply` or `take-over`",
@@ -235,7 +240,7 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
             arguments_for(name)
         ),
         None => format!("to approve: rollcall config proposal approve {id} {digest}"),
-    }))
+    })
 }
 
 /// A proposal of several files, with each as a proposal of one has it.

@@ -13,6 +13,9 @@ use serde::Serialize;
 use self::colour::Tone;
 use self::table::Table;
 
+/// The name of a file that stands for standard output.
+pub(crate) const STANDARD_OUTPUT: &str = "-";
+
 /// What a command prints on standard output.
 #[derive(Debug)]
 pub(crate) enum Output {

@@ -1,7 +1,7 @@
 //! One connection of a client: its subscriptions, the messages that the client has not answered, and the time of the
 //! last sign of life.
 
-use crate::clients::ApplicationName;
+use crate::clients::application_name::ApplicationName;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};

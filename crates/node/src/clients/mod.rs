@@ -1,6 +1,6 @@
 //! Clients with a connection, and the instances that they register.
 
-mod application_name;
+pub(crate) mod application_name;
 pub(crate) mod close_reason;
 pub(crate) mod connection;
 mod connection_limits;

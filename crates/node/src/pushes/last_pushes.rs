@@ -1,6 +1,6 @@
 //! Tells operators who subscribes, and whether each subscriber has the current list.
 
-use crate::clients::ApplicationName;
+use crate::clients::application_name::ApplicationName;
 use rollcall_core::{Now, ServiceKey};
 use smol_str::SmolStr;
 

@@ -1,6 +1,6 @@
 //! The addresses of 1.x clients that subscribe over UDP, and their unacknowledged pushes.
 
-use crate::clients::ApplicationName;
+use crate::clients::application_name::ApplicationName;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! The clients that this node pushes to, and their subscriptions.
 
-use crate::clients::ApplicationName;
+use crate::clients::application_name::ApplicationName;
 use std::sync::Arc;
 
 use rollcall_core::registry::ClientId;

@@ -14,7 +14,7 @@ use rollcall_api_types::rollouts::{ControlRollout, RolloutAction, RolloutControl
 use rollcall_api_types::{InNamespace, Name, U64};
 
 use super::decision::{Ending, Step, settled};
-use super::plan::Item;
+use super::item::Item;
 use super::together;
 use crate::config::change_set::Route;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};

@@ -10,6 +10,7 @@
 //! | `survey.rs` | reads what the cluster has of the folder's configurations |
 //! | `submissions.rs` | reads their proposals and rollouts |
 //! | `decision.rs` | what to do with one configuration; no I/O |
+//! | `item.rs` | one configuration with its step and its result |
 //! | `plan.rs` | checks each change, and finds the way that the rules ask for |
 //! | `together.rs` | makes the changes one set |
 //! | `risks.rs` | refuses what a run would do by accident |
@@ -20,6 +21,7 @@
 mod decision;
 mod execution;
 mod forget;
+mod item;
 mod plan;
 mod report;
 mod risks;

@@ -11,7 +11,8 @@ use rollcall_formats::syntax;
 use rollcall_formats::warning::first_warning;
 use rollcall_transfer::import::folder::{Cause, Fault, Faults, check_syntax};
 
-use super::decision::{Claim, Conflict, Ending, Step, Wishes};
+use super::decision::{Claim, Conflict, Step, Wishes};
+use super::item::Item;
 use super::scope::Scope;
 use super::survey::{Target, Targets};
 use super::together;
@@ -19,54 +20,10 @@ use crate::config::change_set::Route;
 use crate::config::folder_names::chosen;
 use crate::config::publish::kind_to_check_after;
 use crate::config::reference_check::wrong_reference;
-use crate::connection::{CONCURRENT_REQUESTS, Refusal};
+use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::output::note;
-
-/// A configuration with its step.
-#[derive(Debug)]
-pub(super) struct Item {
-    pub name: Name,
-    pub target: Target,
-    pub step: Step,
-    pub endings: Vec<Ending>,
-    /// The owner to store; `None` leaves the present one.
-    pub owner: Option<BaselineOwner>,
-    /// Only for [`Step::Change`].
-    pub route: Route,
-    /// What the request for a change has given: a version unless it has removed, or the id of a proposal or rollout. `None`
-    /// until it is sent.
-    pub result: Option<Result<Option<U64>, Refusal>>,
-    /// The id of the set of several files that has published it.
-    pub change: Option<U64>,
-}
-
-impl Item {
-    /// The version that was compared.
-    pub(super) fn base_version(&self) -> U64 {
-        self.target
-            .present
-            .as_ref()
-            .map_or(U64(0), |present| present.revision.version)
-    }
-
-    pub(super) fn is_creation(&self) -> bool {
-        self.target.facts.file.is_some() && self.target.facts.published.is_none()
-    }
-
-    pub(super) fn removes_at_once(&self) -> bool {
-        self.step == Step::Change && self.route == Route::Direct && self.target.content.is_none()
-    }
-
-    fn creates_later(&self) -> bool {
-        self.is_creation()
-            && match self.step {
-                Step::Change => self.route != Route::Direct,
-                step => step != Step::Conflict(Conflict::Removed),
-            }
-    }
-}
 
 pub(super) async fn items(
     call: &Invocation,

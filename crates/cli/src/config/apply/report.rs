@@ -11,7 +11,7 @@ use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
 use super::decision::{Claim, Conflict, Ending, Facts, Step};
-use super::plan::Item;
+use super::item::Item;
 use crate::config::apply_arguments::Apply;
 use crate::config::change_set::Route;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};

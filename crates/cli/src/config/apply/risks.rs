@@ -5,7 +5,7 @@ use rollcall_platform::printable::Printable;
 use rollcall_transfer::import::folder::is_sparse;
 
 use super::decision::{Claim, Ending, Step};
-use super::plan::Item;
+use super::item::Item;
 use crate::config::apply_arguments::Apply;
 use crate::config::change_set::Route;
 use crate::config::open_rollouts::warn_of_rollout;

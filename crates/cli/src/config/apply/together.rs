@@ -6,7 +6,7 @@ use rollcall_api_types::U64;
 use rollcall_api_types::changes::{ChangeItem, MAX_FILES};
 
 use super::decision::{Claim, Conflict, Ending, Step};
-use super::plan::Item;
+use super::item::Item;
 use crate::config::change_set::ChangeSet;
 use crate::error::CommandError;
 

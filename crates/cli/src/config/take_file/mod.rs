@@ -18,7 +18,7 @@ use rollcall_platform::files::saved_file;
 use rollcall_transfer::changes::file::{self, MAX_FILE_BYTES};
 use rollcall_transfer::import::folder::{Folder, FolderWriter, Layout};
 
-use self::plan::Planned;
+use self::plan::{Planned, name_of, names_in};
 use super::arguments::TakeOver;
 use super::change_set::{ChangeSet, Route, named};
 use super::lookup;
@@ -42,14 +42,6 @@ fn read(path: &Path, arguments: &TakeOver) -> Result<ChangeFile, CommandError> {
     let left_out = named(&arguments.except, &names_in("", &saved), "the saved change")?;
     saved.items.retain(|item| !left_out.contains(&name_of("", item)));
     Ok(saved)
-}
-
-fn name_of(namespace: &str, item: &SavedItem) -> Name {
-    Name::new(namespace, &item.group, &item.name)
-}
-
-fn names_in(namespace: &str, saved: &ChangeFile) -> Vec<Name> {
-    saved.items.iter().map(|item| name_of(namespace, item)).collect()
 }
 
 /// Merges into a namespace, and submits one set.

@@ -1,5 +1,6 @@
 //! Merges each configuration of a saved change, prints its keys, and lets a person resolve conflicts.
 
+use rollcall_api_types::Name;
 use rollcall_api_types::changes::{ChangeFile, ChangeSource, SavedItem, TakeOverConflict};
 use rollcall_formats::differences::{Choice, Merge};
 use rollcall_formats::line_diff;
@@ -9,7 +10,6 @@ use rollcall_transfer::changes::merge::{self, Merged};
 use rollcall_transfer::import::folder::content::in_style_of;
 use tempfile::TempPath;
 
-use super::{name_of, names_in};
 use crate::config::arguments::TakeOver;
 use crate::config::change_set::named;
 use crate::config::conflict_markers::{has_terminal, keeping, left_marker, marked, new_draft, open_editor};
@@ -195,4 +195,12 @@ fn report(
         }
     }
     Ok(())
+}
+
+pub(super) fn name_of(namespace: &str, item: &SavedItem) -> Name {
+    Name::new(namespace, &item.group, &item.name)
+}
+
+pub(super) fn names_in(namespace: &str, saved: &ChangeFile) -> Vec<Name> {
+    saved.items.iter().map(|item| name_of(namespace, item)).collect()
 }
