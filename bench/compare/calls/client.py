@@ -82,7 +82,10 @@ class Client:
     def _filled(self, text: str) -> str:
         def value(name: re.Match[str]) -> str:
             found = self.variables[name[1]]
-            return json.dumps(found)[1:-1] if isinstance(found, str) and text[0] in "{[" else str(found)
+            found = found.decode() if isinstance(found, bytes) else found
+            if not isinstance(found, str):
+                return json.dumps(found)
+            return json.dumps(found)[1:-1] if text[0] in "{[" else found
 
         return re.sub(r"\$(\w+)", value, text)
 

@@ -145,6 +145,7 @@ class Installation:
         polled = [self.key(number) | {"md5": "".join(digests[number : number + 1])} for number in range(N_POLLED)]
         lines = ["{dataId}\2{group}\2{md5}\2{tenant}\1".format_map(key) for key in polled]
         files = {f"{GROUP}/imported-{number}.yaml": self.content(number + 5) for number in range(20)}
+        creation = {"content": self.content(0), "type": "yaml", "baseVersion": "0"}
         return {
             "password": PASSWORD,
             "hash": PASSWORD_HASH,
@@ -156,6 +157,7 @@ class Installation:
             "manyContexts": json.dumps(polled),
             "instance": json.dumps(self.instance(0, 0)),
             "instances": json.dumps([self.instance(host, 1) for host in range(100)]),
+            "hundredFiles": [creation | {"name": f"set{number}"} for number in range(100)],
             "archive": _zip(files),
             "skill": _zip({"SKILL.md": "---\nname: orders\ndescription: Finds orders.\n---\n" + self.content(0)}),
         }
