@@ -96,11 +96,7 @@ async fn after_its_first_notification_a_client_reads_only_new_files() -> Result<
 
 /// The default namespace with the files `a`, `b` and `gone`, and two processes that listen to the first two.
 async fn two_processes(node: &Node) -> Result<(Space<'_>, [ConfigurationListener; 2])> {
-    let space = Space {
-        node,
-        id: "public".into(),
-        admin: Api::of(node),
-    };
+    let space = Space::at(node, "public");
     space.publish(&all(&["a", "b", "gone"], "old")).await?;
     let token = space.user(&[("*", "r")]).await?.token;
     let processes = ["127.0.0.11", "127.0.0.12"].map(|ip| listener(node, ip, Some(&token)));
@@ -244,11 +240,7 @@ async fn a_folder_is_rolled_out_as_one_and_comes_back_paused_from_a_backup() -> 
     let file = old.node(0).dir().join("backup.jsonl");
     operate(old.node(0), &format!("backup {}", file.display())).await?;
     operate(new.node(0), &format!("restore --merge {}", file.display())).await?;
-    let restored = Space {
-        node: new.node(0),
-        id: space.id,
-        admin: Api::of(new.node(0)),
-    };
+    let restored = Space::at(new.node(0), &space.id);
     assert_eq!(
         ends_as(&restored.admin, "paused").await["files"]
             .as_array()

@@ -40,6 +40,8 @@ struct Space<'a> {
     node: &'a Node,
     id: String,
     admin: Api,
+    /// The last parameter of each read. The previous release lacks `consistency`.
+    reads: &'static str,
 }
 
 /// A user, over the API and in a shell.
@@ -55,12 +57,23 @@ impl<'a> Space<'a> {
         Space::named(node, unique("space")).await
     }
 
+    /// A namespace that exists.
+    fn at(node: &'a Node, id: &str) -> Self {
+        Space {
+            node,
+            id: id.into(),
+            admin: Api::of(node),
+            reads: "&consistency=linearizable",
+        }
+    }
+
     async fn named(node: &'a Node, id: String) -> Result<Self> {
-        let admin = Api::of(node);
-        admin
+        let space = Space::at(node, &id);
+        space
+            .admin
             .post(&format!("namespace?namespace={id}"), json!({"name": id}))
             .await?;
-        Ok(Space { node, id, admin })
+        Ok(space)
     }
 
     /// A path with this namespace in its query.
@@ -108,7 +121,7 @@ impl<'a> Space<'a> {
 
     /// The configuration; null if there is none.
     async fn read(&self, name: &str) -> Result<Value> {
-        let path = self.path(&format!("configuration?name={name}&consistency=linearizable"));
+        let path = self.path(&format!("configuration?name={name}{}", self.reads));
         let reply = self.admin.call(Method::GET, &path, None).await?;
         match reply.status {
             404 => Ok(Value::Null),

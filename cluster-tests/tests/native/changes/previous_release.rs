@@ -7,7 +7,6 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::{PATIENCE, Space, all, text};
-use crate::api::Api;
 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
@@ -17,9 +16,8 @@ async fn single_files_work_beside_the_previous_release_and_the_way_back_works_af
     cluster.all_vote().await;
     let node = cluster.node(0);
     let space = Space {
-        node,
-        id: "public".into(),
-        admin: Api::of(node),
+        reads: "",
+        ..Space::at(node, "public")
     };
     let (ann, bob) = (space.writer().await?, space.writer().await?);
     let replace = async |nodes: &[usize], program: &std::path::Path| {

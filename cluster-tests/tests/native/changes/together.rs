@@ -418,11 +418,7 @@ async fn an_open_set_survives_a_backup_with_its_digest() -> Result<()> {
     operate(old.node(0), &format!("backup {}", file.display())).await?;
     operate(new.node(0), &format!("restore --merge {}", file.display())).await?;
 
-    let space = Space {
-        node: new.node(0),
-        admin: crate::api::Api::of(new.node(0)),
-        id: space.id,
-    };
+    let space = Space::at(new.node(0), &space.id);
     let (restored, bob) = (space.proposal().await?, space.writer().await?);
     assert_eq!(restored["digest"], proposal["digest"]);
     let copied = text(&space.read("c.yml").await?["version"])?;
