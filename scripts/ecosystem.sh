@@ -15,7 +15,7 @@ mvn --batch-mode --no-transfer-progress -Dmaven.repo.local="$cache/m2" \
   die "the applications could not be built, see $log"
 }
 echo "java=$(command -v java)"
-for application in spring dubbo dubbo-2 dubbo-3.2 gateway recipes; do
+for application in spring dubbo dubbo-2 dubbo-3.2 dubbo-boot gateway recipes; do
   folder=$PWD/cluster-tests/ecosystem/$application/target
   echo "$application=$folder/classes:$(<"$folder/classpath")"
 done

@@ -14,6 +14,7 @@
     <module>dubbo</module>
     <module>dubbo-2</module>
     <module>dubbo-3.2</module>
+    <module>dubbo-boot</module>
     <module>gateway</module>
     <module>recipes</module>
   </modules>

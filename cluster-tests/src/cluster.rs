@@ -41,6 +41,7 @@ pub struct ClusterBuilder {
     has_member_file: bool,
     address_server: Option<Arc<AddressServer>>,
     member_dns: Option<String>,
+    settings_file: Option<String>,
     disks: Vec<usize>,
     clocks: Vec<(usize, WallClock)>,
 }
@@ -134,6 +135,12 @@ impl ClusterBuilder {
         self
     }
 
+    /// Gives the nodes no flags but the path of a settings file in their own folders. Hold them back until it is written.
+    pub fn settings_file(mut self, path: &str) -> Self {
+        self.settings_file = Some(path.to_owned());
+        self
+    }
+
     /// Gives a node a disk that can hang or be full. See [`Node::disk`].
     pub fn disk(mut self, node: usize) -> Self {
         self.disks.push(node);
@@ -221,6 +228,9 @@ impl ClusterBuilder {
     }
 
     fn args(&self, i: usize, places: &[Place], dir: &PathBuf, links: Option<&Links>) -> Result<Vec<String>> {
+        if let Some(path) = &self.settings_file {
+            return Ok(vec!["--config".to_owned(), path.clone()]);
+        }
         let address = |node: usize| places[node].address();
         let own = self
             .members
@@ -314,6 +324,7 @@ impl Cluster {
             has_member_file: false,
             address_server: None,
             member_dns: None,
+            settings_file: None,
             disks: Vec::new(),
             clocks: Vec::new(),
         }

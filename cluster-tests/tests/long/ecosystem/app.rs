@@ -25,7 +25,6 @@ pub(crate) struct Site {
     class_path: String,
     servers: String,
     credentials: Vec<String>,
-    options: Vec<String>,
     network: Ipv4Addr,
     scratch: tempfile::TempDir,
 }
@@ -45,7 +44,6 @@ impl Site {
             class_path,
             servers: servers.join(","),
             credentials: Vec::new(),
-            options: Vec::new(),
             network,
             scratch,
         })
@@ -59,14 +57,15 @@ impl Site {
         ];
     }
 
-    /// Gives the Java processes that start from now on a further option.
-    pub(crate) fn add_option(&mut self, option: String) {
-        self.options.push(option);
-    }
-
-    /// The folder of the JDK.
-    pub(crate) fn java_home(&self) -> Result<&Path> {
-        Path::new(&self.java).ancestors().nth(2).context("no JDK")
+    /// The folder of the JDK. The program in the path may be a link or a script, so Java is asked.
+    pub(crate) async fn java_home(&self) -> Result<PathBuf> {
+        let mut java = Command::new(&self.java);
+        java.args(["-XshowSettings:properties", "-version"]);
+        let settings = String::from_utf8(binary::output(java).await?.stderr)?;
+        let home = settings
+            .lines()
+            .find_map(|line| line.trim().strip_prefix("java.home = "));
+        home.map(PathBuf::from).context("no JDK")
     }
 
     /// Sends the applications that start from now on to another registry.
@@ -92,6 +91,17 @@ impl Site {
 
     /// Starts the main class of an application. `options` are options of the Java process.
     pub(crate) fn start(&self, name: &str, options: &[String], class: &str, args: &[String]) -> Result<App> {
+        App::spawn(name, self.command(name, options, class, args)?)
+    }
+
+    /// The command that [`Site::start`] runs, in a folder of its own.
+    pub(crate) fn command(
+        &self,
+        name: &str,
+        options: &[String],
+        class: &str,
+        args: &[String],
+    ) -> Result<Command> {
         // The clients store caches and logs in the home directory. Another run must not use the same.
         let home = self.scratch().join(name);
         std::fs::create_dir_all(&home)?;
@@ -100,31 +110,11 @@ impl Site {
             .args([HEAP, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"])
             .arg(format!("-Duser.home={}", home.display()))
             .args(&self.credentials)
-            .args(&self.options)
             .args(options)
             .args(["-cp", &self.class_path, class])
             .args(args)
-            .current_dir(&home)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped());
-        let log_path = home.join("log");
-        let log = File::create(&log_path)?;
-        command.stderr(log.try_clone()?);
-        let mut child = binary::spawn(&mut command).with_context(|| format!("cannot start {}", self.java))?;
-        reaper::watch_pid(child.id());
-        let output = child.stdout.take().context("no standard output")?;
-        let record = Arc::new(ConsumerLog::default());
-        std::thread::spawn({
-            let record = Arc::clone(&record);
-            move || read(output, log, &record)
-        });
-        println!("    {name} is process {}", child.id());
-        Ok(App {
-            name: name.to_owned(),
-            child: Mutex::new(child),
-            log_path,
-            record,
-        })
+            .current_dir(&home);
+        Ok(command)
     }
 }
 
@@ -146,6 +136,31 @@ pub(crate) struct App {
 }
 
 impl App {
+    /// Runs a [`Site::command`].
+    pub(crate) fn spawn(name: &str, mut command: Command) -> Result<Self> {
+        let log_path = command.get_current_dir().context("no folder")?.join("log");
+        let log = File::create(&log_path)?;
+        command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(log.try_clone()?);
+        let mut child = binary::spawn(&mut command).with_context(|| format!("cannot start {name}"))?;
+        reaper::watch_pid(child.id());
+        let output = child.stdout.take().context("no standard output")?;
+        let record = Arc::new(ConsumerLog::default());
+        std::thread::spawn({
+            let record = Arc::clone(&record);
+            move || read(output, log, &record)
+        });
+        println!("    {name} is process {}", child.id());
+        Ok(App {
+            name: name.to_owned(),
+            child: Mutex::new(child),
+            log_path,
+            record,
+        })
+    }
+
     /// The lines about its calls.
     pub(crate) fn record(&self) -> &ConsumerLog {
         &self.record

@@ -10,6 +10,7 @@
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
+//! | [`production`] | the manual's way to production: TLS, lost nodes and rolling deployments |
 //! | [`proxies`] | an application behind proxies for HTTP/2 and for TCP |
 //! | [`races`] | providers that register while Dubbo creates its references |
 //! | [`rollouts`] | rollouts that watch the actuator |
@@ -17,7 +18,6 @@
 //! | [`secrets_manual`] | the examples of the page on secrets, also beside a node without the key |
 //! | [`sites`] | applications and SDKs in one of two data centres |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
-//! | [`tls`] | the manual's settings for TLS, while one node after the other is lost |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
 //! if they are missing. If anything cannot be installed, the test fails.
@@ -30,6 +30,7 @@ mod fallbacks;
 mod login;
 mod migration;
 mod older_frameworks;
+mod production;
 mod proxies;
 mod races;
 mod rollouts;
@@ -38,7 +39,6 @@ mod secrets;
 mod secrets_manual;
 mod sites;
 mod steps;
-mod tls;
 
 use std::time::{Duration, Instant};
 
@@ -146,7 +146,10 @@ async fn spring_cloud_applications_call_each_other_while_nodes_restart() {
 fn dubbo_options(site: &Site) -> Result<Vec<String>> {
     let hosts = site.scratch().join("hosts");
     let line = |i: u8| format!("{} greeter-{i}\n", site.ip(100 + i));
-    std::fs::write(&hosts, (1..=3).map(line).collect::<String>())?;
+    // Applications that run read the file at each look-up.
+    if !hosts.exists() {
+        std::fs::write(&hosts, (1..=9).map(line).collect::<String>())?;
+    }
     // Dubbo has a thread for pushes for each processor. Two of them may merge the lists of a wildcard in the wrong order.
     let one_thread = "-XX:ActiveProcessorCount=1".to_owned();
     Ok(vec![

@@ -13,12 +13,13 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.web.client.RestClient;
 
 /**
- * Calls the service `greeter` for ever and prints the result of each call. At each heartbeat of the discovery client it
- * prints the names of all services. The README describes the printed lines.
+ * Calls a service for ever and prints the result of each call. At each heartbeat of the discovery client it prints the
+ * names of all services. The README describes the printed lines.
  */
 @EnableAutoConfiguration
 public class Consumer {
     private static final long PAUSE_MS = 50;
+    private static final String CALLEE = System.getProperty("callee", "greeter");
 
     @Bean
     @LoadBalanced
@@ -36,7 +37,7 @@ public class Consumer {
         while (true) {
             long began = System.nanoTime();
             try {
-                var where = client.get().uri("http://greeter/where").retrieve().body(String.class);
+                var where = client.get().uri("http://" + CALLEE + "/where").retrieve().body(String.class);
                 System.out.println("@ call rest " + where);
             } catch (RuntimeException error) {
                 long millis = (System.nanoTime() - began) / 1_000_000;
