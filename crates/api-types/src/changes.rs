@@ -221,6 +221,8 @@ impl From<ChangesPage> for Page<Change> {
 pub struct ChangeQuery {
     /// Its id, or the version of any of its files.
     pub id: U64,
+    /// The id of its namespace. With it, a change of another namespace gets 404.
+    pub namespace: Option<String>,
 }
 
 /// A change of one or several configurations.
@@ -413,7 +415,7 @@ pub struct MergedItem {
     pub conflict: Option<TakeOverConflict>,
     /// How `content` changes the keys, the added ones first.
     pub keys: Vec<ChangedKey>,
-    /// The paths of those whose new value has the id or the name of the source's namespace as a word.
+    /// The paths of those whose new value has a word of the source's names that those of the target lack.
     pub source_specific: Vec<String>,
 }
 

@@ -116,7 +116,7 @@ impl RuleRefusal {
         };
         match (&self.hindrance, requirement, &self.listeners) {
             (None, ..) if self.is_set && self.is_undo => format!(
-                "Nothing is undone. `--except {}` takes back the other files",
+                "Nothing is undone. `--except {}` leaves this file out, but the rule may hold for others too",
                 self.key.data_id
             ),
             (None, ..) if self.is_set => format!(

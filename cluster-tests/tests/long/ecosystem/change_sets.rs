@@ -72,7 +72,13 @@ async fn a_spring_application_has_both_files_of_a_set_or_neither() -> Result<()>
     for round in (1..10).map(|round| round.to_string()) {
         post("changes", [&round, &round], json!({})).await?;
         for app in &apps {
-            has_settings(app, &round.repeat(2), JVM_STARTS).await;
+            // Each file causes a refresh. One that is under way when the next set comes can read a file of each.
+            eventually("both refreshes", JVM_STARTS, || async {
+                let n_refreshes = app.log().matches(&format!("has the mode {round}{round}")).count();
+                ensure!(n_refreshes == 2, "{:?}", modes(app));
+                Ok(())
+            })
+            .await;
         }
     }
     let whole = Vec::from_iter((0..10).map(|round| round.to_string().repeat(2)));

@@ -136,7 +136,19 @@ async fn one_writer_takes_a_reviewed_set_back_and_a_hotfix_stays() -> Result<()>
     };
 
     let undo = format!("undo --change {}", release("v: 2").await?);
-    ann.runs(&undo, 0, &["release 42", "took it back"]).await?;
+    ann.runs(&format!("{undo} -n public"), 1, &["not in public"])
+        .await?;
+    ann.runs(
+        &undo,
+        0,
+        &["release 42", "took it back", &space.id, "c.yml, d.yml (removed)"],
+    )
+    .await?;
+    let others = space
+        .admin
+        .all(&format!("audit?namespace=other&who={}", ann.name))
+        .await?;
+    assert_eq!(others, Vec::<Value>::new());
     ann.runs(&undo, 0, &["nothing to take back"]).await?;
     assert_eq!(space.contents(&names).await?, ["v: 1", "v: 1", "v: 1", ""]);
     let back = space.read("c.yml").await?;

@@ -71,6 +71,9 @@ async fn one_command_gives_an_application_its_narrow_token_and_a_second_run_chan
         .fails(&format!("{add}x -n {id} --save pay.token"), 1, "pay.token exists")
         .await?;
     admin.fails(&format!("{add}'*' -n {id}"), 64, "without *").await?;
+    admin
+        .fails(&format!("{add}x -n {id} --save no/pay.token"), 1, "cannot write")
+        .await?;
     assert_eq!(
         (state().await?, std::fs::read_to_string(file)?),
         (first, token.clone())
@@ -192,6 +195,9 @@ async fn an_auditor_reads_the_audit_log_by_namespace_and_time_and_nothing_else()
         both[1..]
     );
     ensure!(subjects("--until 1h").await?.is_empty());
+    auditor
+        .fails("rollcall audit --since 7d --until 14d", 1, "is after")
+        .await?;
     for (command, right) in [
         ("users".to_owned(), "the role ROLE_ADMIN"),
         (format!("config get {name} -n {id}"), "the permission r"),

@@ -15,8 +15,8 @@ pub(super) fn rows() -> Vec<Row> {
     vec![
         row::<PublishChange, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), publish).with_texts(),
         row::<ListChanges, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), list),
-        row::<GetChange, _>(Read, |_| Subject::Configurations(None), get),
-        row::<UndoChange, _>(Write, |_| Subject::Configurations(None), undo),
+        row::<GetChange, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), get),
+        row::<UndoChange, _>(Write, |q| Subject::Configurations(q.namespace.as_deref()), undo),
         row::<ExportChanges, _>(
             Read,
             |q| Subject::Configurations(q.id.is_none().then_some(&q.namespace)),
@@ -47,12 +47,12 @@ async fn list(request: Request<ListChanges>) -> Result<ChangesPage, Failure> {
 }
 
 async fn get(request: Request<GetChange>) -> Result<Change, Failure> {
-    Ok(history::get(request.app.application(), &request.sender, request.query.id).await?)
+    Ok(history::get(request.app.application(), &request.sender, &request.query).await?)
 }
 
 async fn undo(request: Request<UndoChange>) -> Result<Undone, Failure> {
     let editor = editor(&request.app, &request.sender);
-    let undone = editor.undo_set(request.query.id, request.body).await?;
+    let undone = editor.undo_set(&request.query, request.body).await?;
     request.notes.files(undone.files.iter().cloned());
     if let Some(id) = undone.id {
         request.notes.parameter("change", id);
@@ -72,5 +72,6 @@ async fn save(request: Request<ExportChanges>) -> Result<ChangeFile, Failure> {
 
 async fn preview(request: Request<PreviewChangeFile>) -> Result<ChangeFilePreview, Failure> {
     let (app, namespace) = (request.app.application(), &request.query.namespace);
-    Ok(take_over::preview(app, &request.sender, namespace, request.body).await?)
+    let cluster_name = &request.app.settings().cluster_name;
+    Ok(take_over::preview(app, &request.sender, namespace, cluster_name, request.body).await?)
 }

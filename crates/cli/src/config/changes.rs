@@ -14,7 +14,7 @@ use rollcall_formats::line_diff;
 use rollcall_platform::files::new_file::NewFile;
 use rollcall_platform::printable::Printable;
 
-use super::arguments::{Diff, History};
+use super::arguments::{Diff, History, Undo};
 use super::change_set::named;
 use super::keys;
 use crate::error::CommandError;
@@ -109,11 +109,10 @@ fn lines(change: &Change) -> Vec<String> {
         .collect()
 }
 
-async fn read(call: &Invocation, id: U64) -> Result<Change, CommandError> {
-    Ok(call
-        .connection
-        .call::<GetChange>(&ChangeQuery { id }, &())
-        .await?)
+/// With a `namespace`, a change of another one is refused.
+async fn read(call: &Invocation, id: U64, namespace: Option<String>) -> Result<Change, CommandError> {
+    let query = ChangeQuery { id, namespace };
+    Ok(call.connection.call::<GetChange>(&query, &()).await?)
 }
 
 /// `config diff` with `--change` or `--since`.
@@ -131,9 +130,15 @@ pub(super) async fn diff(call: &Invocation, arguments: &Diff) -> Result<Outcome,
         name: names.cloned().collect(),
     };
     let mut parts = Vec::new();
+    let named = arguments
+        .place
+        .within
+        .namespace
+        .as_ref()
+        .map(|_| query.namespace.clone());
     match (arguments.change, &arguments.save) {
         (Some(id), None) => {
-            let change = read(call, id).await?;
+            let change = read(call, id, named).await?;
             if query.name.is_empty() && change.hidden_files > 0 {
                 note(format_args!(
                     "{} of this change cannot be shown",
@@ -143,7 +148,7 @@ pub(super) async fn diff(call: &Invocation, arguments: &Diff) -> Result<Outcome,
             }
             parts.push(Output::line(headline(&change)));
         }
-        (Some(_), Some(_)) => {}
+        (Some(id), Some(_)) => drop(read(call, id, named).await?),
         (None, _) => super::lookup::check_namespace(call, &query.namespace).await?,
     }
     let file = call.connection.call::<ExportChanges>(&query, &()).await?;
@@ -206,13 +211,14 @@ fn save(file: &ChangeFile, path: &Path) -> Result<Output, CommandError> {
 }
 
 /// `config undo --change`.
-pub(super) async fn undo(call: &Invocation, id: U64, except: &[String]) -> Result<Outcome, CommandError> {
-    let change = read(call, id).await?;
+pub(super) async fn undo(call: &Invocation, id: U64, arguments: &Undo) -> Result<Outcome, CommandError> {
+    let namespace = call.namespace_if_named(arguments.place.within.namespace.as_deref());
+    let change = read(call, id, namespace.await?).await?;
     let all = Vec::from_iter(change.files.iter().map(|file| name_of(&change, file)));
     take_back(
         call,
         &change,
-        named(except, &all, &format!("change {}", change.id))?,
+        named(&arguments.except, &all, &format!("change {}", change.id))?,
     )
     .await
 }
@@ -223,7 +229,7 @@ pub(super) async fn undo_version(
     name: &Name,
     version: U64,
 ) -> Result<Outcome, CommandError> {
-    let change = read(call, version).await?;
+    let change = read(call, version, None).await?;
     let (own, others): (Vec<_>, Vec<_>) = change.files.iter().partition(|file| file.version == version);
     if !own.iter().any(|file| name_of(&change, file) == *name) {
         return Err(CommandError::Failed(format!(
@@ -249,12 +255,27 @@ async fn take_back(call: &Invocation, change: &Change, except: Vec<Name>) -> Res
     };
     let undone = call
         .connection
-        .call::<UndoChange>(&ChangeQuery { id: change.id }, &body)
+        .call::<UndoChange>(
+            &ChangeQuery {
+                id: change.id,
+                namespace: Some(change.namespace.clone()),
+            },
+            &body,
+        )
         .await?;
-    let names = Vec::from_iter(undone.files.iter().map(short_name)).join(", ");
+    let was_created = |name: &Name| {
+        let mut files = change.files.iter();
+        files.any(|file| file.base_version.0 == 0 && name_of(change, file) == *name)
+    };
+    let shown = |name| short_name(name) + if was_created(name) { " (removed)" } else { "" };
+    let names = Vec::from_iter(undone.files.iter().map(shown)).join(", ");
     let result = match undone.id {
-        Some(id) => format!("took it back as change {id}: {names}"),
-        None => "nothing to take back: the files are as they were before it".to_owned(),
+        Some(id) => format!("took it back as change {id} of {}: {names}", change.namespace),
+        None => format!(
+            "nothing to take back in {}; the change was about {}",
+            change.namespace,
+            Vec::from_iter(change.files.iter().map(|file| file.name.as_str())).join(", ")
+        ),
     };
     Ok(Output::plain_lines([headline(change), result].into_iter()).into())
 }
@@ -270,7 +291,9 @@ pub(super) async fn last_of(call: &Invocation, name: &Name) -> Option<Change> {
         .list::<ListConfigurationVersions, _>(&query, 1)
         .await
         .ok()?;
-    read(call, versions.items.first()?.revision.version).await.ok()
+    read(call, versions.items.first()?.revision.version, None)
+        .await
+        .ok()
 }
 
 /// Says of which set of several files one was taken back, and which stay.

@@ -148,7 +148,7 @@ async fn history(call: &Invocation, server: &Server, arguments: History) -> Resu
 
 async fn undo(call: &Invocation, server: &Server, arguments: Undo) -> Result<Outcome, CommandError> {
     if let Some(id) = arguments.change {
-        return changes::undo(call, id, &arguments.except).await;
+        return changes::undo(call, id, &arguments).await;
     }
     let name = lookup::checked_name(call, &arguments.data_id.unwrap_or_default(), &arguments.place).await?;
     let undone = match arguments.version {

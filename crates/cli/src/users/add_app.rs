@@ -14,7 +14,7 @@ use rollcall_os::files::private_options;
 use super::error::UsersError;
 use crate::common_flags::InNamespace;
 use crate::error::CommandError;
-use crate::invocation::Invocation;
+use crate::invocation::{Invocation, api_name};
 use crate::output::{Output, note};
 
 /// The configuration that the applications of Spring share.
@@ -71,32 +71,18 @@ impl AddApp {
             (None, Some(path)) if path.exists() => return Err(UsersError::FileExists(path.clone()).into()),
             _ => {}
         }
-        let roles = connection.list::<ListRoles, Role>(&all, usize::MAX).await?.items;
-        let granted = roles
-            .into_iter()
-            .find(|it| it.name == role)
-            .map(|it| it.permissions);
-        let mut missing = self.permissions(&role, &namespace);
-        missing.retain(|permission| granted.as_ref().is_none_or(|all| !all.contains(permission)));
-        for permission in &missing {
-            connection.call::<AddPermission>(permission, &()).await?;
-            let action = if permission.action == PermissionAction::Rw {
-                "rw"
-            } else {
-                "r"
-            };
-            note(format_args!(
-                "gave the role {role} {action} on {}",
-                permission.resource
-            ));
-        }
         if present.is_some() {
+            // The first run may have named other data ids than the usual ones.
+            if !self.configs.is_empty() {
+                self.grant(call, &role, &namespace).await?;
+            }
             note(format_args!(
-                "the token {token_name} exists already, and stays. Nobody can show it again; for a new one, add --token-name"
+                "the token {token_name} exists already, and stays. Nobody can show or save it again; for a new one, add --token-name"
             ));
             return Ok(Output::Text(String::new()));
         }
         let create = async || -> Result<String, CommandError> {
+            self.grant(call, &role, &namespace).await?;
             let new = NewMachineToken {
                 roles: vec![role.clone()],
                 ..NewMachineToken::default()
@@ -116,6 +102,27 @@ impl AddApp {
                 )))
             }
         }
+    }
+
+    /// Gives the role the permissions that it lacks.
+    async fn grant(&self, call: &Invocation, role: &str, namespace: &str) -> Result<(), CommandError> {
+        let (connection, all) = (&call.connection, Paging::default());
+        let roles = connection.list::<ListRoles, Role>(&all, usize::MAX).await?.items;
+        let granted = roles
+            .into_iter()
+            .find(|it| it.name == role)
+            .map(|it| it.permissions);
+        let mut missing = self.permissions(role, namespace);
+        missing.retain(|permission| granted.as_ref().is_none_or(|all| !all.contains(permission)));
+        for permission in &missing {
+            connection.call::<AddPermission>(permission, &()).await?;
+            note(format_args!(
+                "gave the role {role} {} on {}",
+                api_name(&permission.action),
+                permission.resource
+            ));
+        }
+        Ok(())
     }
 
     fn permissions(&self, role: &str, namespace: &str) -> Vec<Permission> {

@@ -37,6 +37,15 @@ pub(super) struct Audit {
 impl Audit {
     /// Prints the newest entries that match, the oldest first.
     pub(super) async fn run(self, call: &Invocation) -> Result<Output, CommandError> {
+        if self
+            .since
+            .zip(self.until)
+            .is_some_and(|(since, until)| since > until)
+        {
+            return Err(CommandError::Failed(
+                "--since is after --until; for the week before last, write --since 14d --until 7d".into(),
+            ));
+        }
         let usual = self.since.map_or(USUAL_ENTRIES, |_| usize::MAX);
         let query = AuditQuery {
             namespace: call.namespace_if_named(self.namespace.as_deref()).await?,

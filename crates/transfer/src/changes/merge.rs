@@ -99,20 +99,38 @@ pub fn changed_keys(
     changes
 }
 
-/// The id or the name of the source's namespace, if only the new value of a key has it as a word.
-pub fn source_word<'a>(source: &'a ChangeSource, key: &KeyChange) -> Option<&'a str> {
+/// The words that may show a value of the source: the id and the name of its namespace, and the parts of its cluster's name.
+/// Those in the names of the `target` are left out.
+pub fn source_words(source: &ChangeSource, target: &[&str]) -> Vec<String> {
+    let parts =
+        |name: &str| Vec::from_iter(name.split(|c: char| !c.is_alphanumeric()).map(str::to_lowercase));
+    let common = Vec::from_iter(
+        target
+            .iter()
+            .flat_map(|name| parts(name).into_iter().chain([name.to_lowercase()])),
+    );
+    let names = [Some(&source.namespace), source.namespace_name.as_ref()];
+    let names = names.into_iter().flatten().map(|name| name.to_lowercase());
+    let words = names.chain(
+        parts(&source.cluster)
+            .into_iter()
+            .filter(|part| part.contains(char::is_alphabetic)),
+    );
+    words
+        .filter(|word| !word.is_empty() && !common.contains(word))
+        .collect()
+}
+
+/// The first of these [`source_words`] that only the new value of a key has.
+pub fn source_word<'a>(words: &'a [String], key: &KeyChange) -> Option<&'a str> {
     let has = |value: &Option<String>, word: &str| {
-        let (value, word) = (
-            value.as_deref().unwrap_or_default().to_lowercase(),
-            word.to_lowercase(),
-        );
-        value.match_indices(&word).any(|(start, _)| {
+        let value = value.as_deref().unwrap_or_default().to_lowercase();
+        value.match_indices(word).any(|(start, _)| {
             let (before, rest) = value.split_at(start);
-            let after = rest.strip_prefix(&word).unwrap_or_default();
+            let after = rest.strip_prefix(word).unwrap_or_default();
             !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
         })
     };
-    let words = [Some(&source.namespace), source.namespace_name.as_ref()];
-    let mut words = words.into_iter().flatten().map(String::as_str);
-    words.find(|word| !word.is_empty() && has(&key.after, word) && !has(&key.before, word))
+    let mut words = words.iter().map(String::as_str);
+    words.find(|word| has(&key.after, word) && !has(&key.before, word))
 }

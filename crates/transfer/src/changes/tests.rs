@@ -4,7 +4,7 @@ use rollcall_api_types::changes::{ChangeSource, SavedItem, TakeOverConflict};
 use rollcall_api_types::configurations::ConfigurationType;
 
 use super::file::{self, ChangeFileError};
-use super::merge::{Merged, changed_keys, source_word};
+use super::merge::{Merged, changed_keys, source_word, source_words};
 
 fn item(before: Option<&str>, after: Option<&str>) -> SavedItem {
     SavedItem {
@@ -82,11 +82,18 @@ fn added_keys_come_first_and_one_with_the_namespace_as_a_word_is_named() {
         Some("a: 1\n"),
         Some("a: 2\nb: https://pay.DEV.shop/cb\nc: device\n"),
     ];
-    let source = source();
+    let between_clusters = ChangeSource {
+        cluster: "Shop-dev-1".into(),
+        namespace: "shop".into(),
+        namespace_name: None,
+    };
+    let words = source_words(&between_clusters, &["shop", "shop-prod"]);
+    assert_eq!(words, ["dev"]);
+    assert!(source_words(&source(), &["prod"]).contains(&words[0]));
     let keys = changed_keys("yaml", texts, None).listed;
     let found = Vec::from_iter(
         keys.iter()
-            .map(|key| (key.path.as_str(), source_word(&source, key))),
+            .map(|key| (key.path.as_str(), source_word(&words, key))),
     );
     assert_eq!(found, [("b", Some("dev")), ("c", None), ("a", None)]);
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use rollcall_api_types::changes::{ChangeFile, ChangeSource, ExportChangesQuery, MAX_FILES, SavedItem};
+use rollcall_api_types::changes::{
+    ChangeFile, ChangeQuery, ChangeSource, ExportChangesQuery, MAX_FILES, SavedItem,
+};
 use rollcall_api_types::{ApiError, ErrorCode, Time, U64};
 use rollcall_configs::draft::{is_encrypted, table_key};
 use rollcall_consensus::parts::configurations::{self as part, ChangeKind, Key, Recorded};
@@ -61,7 +63,8 @@ pub async fn export(
     app.store().catch_up().await?;
     let changes = match (query.id, query.since) {
         (Some(id), None) => {
-            let set = app.configurations().recorded_set(id, &sender.scope).await?;
+            let change = ChangeQuery { id, namespace: None };
+            let set = app.configurations().recorded_set(&change, &sender.scope).await?;
             set.check_whole()?;
             let mut changes = Changes::default();
             set.files

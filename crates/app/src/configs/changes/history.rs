@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use rollcall_api_types::changes::{Change, ChangedFile, ChangesPage, ChangesQuery};
+use rollcall_api_types::changes::{Change, ChangeQuery, ChangedFile, ChangesPage, ChangesQuery};
 use rollcall_api_types::configurations::VersionChange;
 use rollcall_api_types::{Cursor, Page, Time, U64};
 use rollcall_configs::draft::{effective_kind, is_encrypted, table_key};
@@ -53,8 +53,8 @@ pub async fn page(
 ///
 /// # Errors
 /// The history has none with this id of which the sender may read a file.
-pub async fn get(app: &Application, sender: &Sender, id: U64) -> Result<Change, RequestError> {
-    let set = app.configurations().recorded_set(id, &sender.scope).await?;
+pub async fn get(app: &Application, sender: &Sender, query: &ChangeQuery) -> Result<Change, RequestError> {
+    let set = app.configurations().recorded_set(query, &sender.scope).await?;
     let (sender, place) = (sender.clone(), app.scans().comparisons().take().await);
     let found = app
         .store()

@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use rollcall_api_types::{ApiError, ItemKind, U64};
+use rollcall_api_types::changes::ChangeQuery;
+use rollcall_api_types::{ApiError, ItemKind};
 use rollcall_configs::draft::table_key;
 use rollcall_consensus::parts::configurations::{
     self as part, ChangeKind, Recorded, ReleaseKey, change_sets, first_number,
@@ -11,6 +12,7 @@ use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_node::rights::Scope;
 
 use crate::configs::Configurations;
+use crate::configs::api_values::namespace_id;
 use crate::configs::request_error::RequestError;
 
 /// A set in the history.
@@ -79,25 +81,37 @@ pub(super) fn contents(
 }
 
 impl Configurations {
-    /// The set with this id, if `scope` shows one of its files.
-    pub(super) async fn recorded_set(&self, id: U64, scope: &Scope) -> Result<RecordedSet, RequestError> {
+    /// The set of a query, if `scope` shows one of its files.
+    pub(super) async fn recorded_set(
+        &self,
+        query: &ChangeQuery,
+        scope: &Scope,
+    ) -> Result<RecordedSet, RequestError> {
+        let (id, namespace) = (
+            query.id,
+            query.namespace.as_deref().map(namespace_id).transpose()?,
+        );
         let read = || self.history.read(move |rows| RecordedSet::read(rows, id.0));
         let mut set = read().await?;
         if set.files.is_empty() {
             self.store.catch_up().await?;
             set = read().await?;
         }
-        match set
-            .files
-            .iter()
-            .any(|file| scope.shows(&table_key(&file.entry.key)))
-        {
-            true => Ok(set),
-            false => Err(ApiError::not_found(format_args!(
+        let mut keys = set.files.iter().map(|file| table_key(&file.entry.key));
+        let why = match (keys.find(|key| scope.shows(key)), namespace) {
+            (Some(key), Some(named)) if key.namespace() != named => {
+                format!(
+                    "change {id} is in the namespace {}, not in {named}",
+                    key.namespace()
+                )
+            }
+            (Some(_), _) => return Ok(set),
+            (None, _) => format!(
                 "the history has no change {id}; `rollcall config history` lists those of a namespace"
-            ))
+            ),
+        };
+        Err(ApiError::not_found(why)
             .because(ItemKind::Version.missing(id))
-            .into()),
-        }
+            .into())
     }
 }

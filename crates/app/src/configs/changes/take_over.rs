@@ -1,6 +1,6 @@
 //! Merges a saved change with the configurations of a namespace, for the console. Stores nothing.
 
-use rollcall_api_types::changes::{ChangeFileBody, ChangeFilePreview, ChangeSource, MergedItem, SavedItem};
+use rollcall_api_types::changes::{ChangeFileBody, ChangeFilePreview, MergedItem, SavedItem};
 use rollcall_api_types::{ApiError, Name, U64};
 use rollcall_configs::table::Reader;
 use rollcall_transfer::changes::file::{self, Rename};
@@ -20,6 +20,7 @@ pub async fn preview(
     app: &Application,
     sender: &Sender,
     namespace: &str,
+    cluster_name: &str,
     body: ChangeFileBody,
 ) -> Result<ChangeFilePreview, RequestError> {
     let renames = body.rename.iter().map(|text| text.parse::<Rename>());
@@ -32,16 +33,17 @@ pub async fn preview(
         .await;
     let saved = saved.map_err(|error| ApiError::invalid("file", error))?;
     let (note, mut items) = (file::note(&saved), Vec::new());
+    let words = merge::source_words(&saved.source, &[namespace, cluster_name]);
     for item in saved.items {
         let key = key_of(&Name::new(namespace, &item.group, &item.name))?;
         check_readable(sender, &key)?;
         let found = app.configurations().find(&key, &Reader::default()).await?;
         let base = U64(found.as_ref().map_or(0, |found| found.release.version));
         let present = found.map(|found| String::from_utf8_lossy(&found.text).into_owned());
-        let source = saved.source.clone();
+        let words = words.clone();
         items.push(
             app.scans()
-                .compare(move || merged(item, base, present, &source))
+                .compare(move || merged(item, base, present, &words))
                 .await,
         );
     }
@@ -52,14 +54,19 @@ pub async fn preview(
     })
 }
 
-fn merged(saved: SavedItem, base_version: U64, present: Option<String>, source: &ChangeSource) -> MergedItem {
+fn merged(
+    saved: SavedItem,
+    base_version: U64,
+    present: Option<String>,
+    source_words: &[String],
+) -> MergedItem {
     let (kind, deadline) = (kind_of(saved.kind), Some(alignment_deadline()));
     let Merged { content, conflict } = Merged::of(&saved, kind, present.as_deref(), deadline);
     let keys = merge::changed_keys(kind, [present.as_deref(), content.as_deref()], deadline);
     let specific = keys
         .listed
         .iter()
-        .filter(|key| merge::source_word(source, key).is_some());
+        .filter(|key| merge::source_word(source_words, key).is_some());
     MergedItem {
         saved,
         base_version,

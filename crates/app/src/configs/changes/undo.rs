@@ -1,7 +1,7 @@
 //! Takes a set back, on the condition that each file still has the version that the set wrote.
 
-use rollcall_api_types::changes::{FileName, UndoBody, Undone};
-use rollcall_api_types::{ApiError, ErrorDetail, U64};
+use rollcall_api_types::changes::{ChangeQuery, FileName, UndoBody, Undone};
+use rollcall_api_types::{ApiError, ErrorDetail};
 use rollcall_configs::draft::{Draft, table_key};
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{
@@ -30,11 +30,11 @@ impl Editor<'_> {
     ///
     /// # Errors
     /// A file has changed since, the history lacks one, the sender may not write all, or a rule forbids it.
-    pub async fn undo_set(self, id: U64, body: UndoBody) -> Result<Undone, RequestError> {
+    pub async fn undo_set(self, query: &ChangeQuery, body: UndoBody) -> Result<Undone, RequestError> {
         let configurations = self.configurations;
         configurations.check_no_upstream("an undo")?;
         configurations.store.catch_up().await?;
-        let set = configurations.recorded_set(id, &self.sender.scope).await?;
+        let set = configurations.recorded_set(query, &self.sender.scope).await?;
         let id = set.versions.start;
         check_writable(
             self.sender,

@@ -7,18 +7,20 @@
 
 mod plan;
 
+use rollcall_api_types::administration::GetSession;
+use rollcall_transfer::changes::merge::source_words;
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use rollcall_api_types::changes::{ChangeFile, ChangeItem, SavedItem};
 use rollcall_api_types::review::{ListProposals, Proposal, ProposalsQuery};
-use rollcall_api_types::{Name, U64};
+use rollcall_api_types::{Name, NoQuery, U64};
 use rollcall_platform::files::saved_file;
 use rollcall_transfer::changes::file::{self, MAX_FILE_BYTES};
 use rollcall_transfer::import::folder::{Folder, FolderWriter, Layout};
 
-use self::plan::{Planned, name_of, names_in};
+use self::plan::{Destination, Planned, name_of, names_in};
 use super::arguments::TakeOver;
 use super::change_set::{ChangeSet, Route, named};
 use super::lookup;
@@ -27,9 +29,11 @@ use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::arguments_for;
-use crate::output::{Output, counted};
+use crate::output::{Output, counted, note};
 
-const UNCHANGED: &str = "unchanged: the target has all of this change";
+fn unchanged(Destination { label, .. }: &Destination) -> Outcome {
+    Output::line(format_args!("unchanged: {label} has all of this change")).into()
+}
 
 /// The saved change, with the names of the target, and without what the command leaves out.
 fn read(path: &Path, arguments: &TakeOver) -> Result<ChangeFile, CommandError> {
@@ -59,9 +63,18 @@ pub(super) async fn into_namespace(
     let targets = found
         .iter()
         .map(|(version, present)| Some(present.as_ref().filter(|_| version.0 > 0)?.content.as_str()));
-    let planned = plan::changes(&saved, &Vec::from_iter(targets), arguments)?;
+    let cluster = call
+        .connection
+        .call::<GetSession>(&NoQuery {}, &())
+        .await?
+        .cluster;
+    let destination = Destination {
+        label: format!("the namespace {namespace} of the cluster {cluster}"),
+        source_words: source_words(&saved.source, &[&namespace, &cluster]),
+    };
+    let planned = plan::changes(&saved, &destination, &Vec::from_iter(targets), arguments)?;
     if planned.is_empty() {
-        return Ok(Output::line(UNCHANGED).into());
+        return Ok(unchanged(&destination));
     }
     let items = planned.iter().map(
         |Planned {
@@ -115,6 +128,11 @@ async fn submit(
         Route::Direct | Route::Rollout => None,
     };
     let id = set.submit(connection, route, replaces).await?;
+    if let Some(former) = replaces.filter(|former| *former != id) {
+        note(format_args!(
+            "warning: this replaces your proposal {former}, without what you had edited there. `rollcall config proposal get {former} NAME` prints a file of it"
+        ));
+    }
     Ok(match route {
         Route::Direct => format!("published change {id}: {n_files}"),
         Route::Rollout => format!(
@@ -174,10 +192,14 @@ pub(crate) fn into_folder(path: &Path, dir: &Path, arguments: &TakeOver) -> Resu
     let files = BTreeMap::from_iter(folder.files().map(|file| ((&file.group, &file.data_id), file)));
     let file = |item: &SavedItem| files.get(&(&item.group, &item.name)).copied();
     let targets = saved.items.iter().map(|item| Some(file(item)?.content.as_str()));
-    let planned = plan::changes(&saved, &Vec::from_iter(targets), arguments)?;
+    let destination = Destination {
+        label: dir.display().to_string(),
+        source_words: source_words(&saved.source, &[]),
+    };
+    let planned = plan::changes(&saved, &destination, &Vec::from_iter(targets), arguments)?;
     let n_files = counted(planned.len(), "file");
     if planned.is_empty() {
-        return Ok(Output::line(UNCHANGED).into());
+        return Ok(unchanged(&destination));
     } else if arguments.dry_run {
         return Ok(Output::line(format_args!(
             "this is a dry run; the command would change {n_files}"

@@ -1,7 +1,7 @@
 //! Merges each configuration of a saved change, prints its keys, and lets a person resolve conflicts.
 
 use rollcall_api_types::Name;
-use rollcall_api_types::changes::{ChangeFile, ChangeSource, SavedItem, TakeOverConflict};
+use rollcall_api_types::changes::{ChangeFile, SavedItem, TakeOverConflict};
 use rollcall_formats::differences::{Choice, Merge};
 use rollcall_formats::line_diff;
 use rollcall_platform::files::saved_file::plain;
@@ -31,9 +31,18 @@ pub(super) struct Planned<'a> {
     draft: Option<TempPath>,
 }
 
+/// Where a saved change is merged into.
+pub(super) struct Destination {
+    /// For messages.
+    pub label: String,
+    /// The words that may show a value of the source.
+    pub source_words: Vec<String>,
+}
+
 /// The configurations that change, after all conflicts are resolved. `targets` has the present content of each item.
 pub(super) fn changes<'a>(
     saved: &'a ChangeFile,
+    destination: &Destination,
     targets: &[Option<&str>],
     arguments: &TakeOver,
 ) -> Result<Vec<Planned<'a>>, CommandError> {
@@ -58,7 +67,8 @@ pub(super) fn changes<'a>(
     }
     if n_left > 0 {
         return Err(CommandError::Failed(format!(
-            "nothing is taken over: {} in conflict. `--edit NAME` opens one in the editor, and `--except NAME` leaves one out",
+            "nothing is taken over into {}: {} in conflict. `--edit NAME` opens one in the editor, and `--except NAME` leaves one out",
+            Printable(&destination.label),
             counted(n_left, "configuration")
         )));
     }
@@ -70,7 +80,7 @@ pub(super) fn changes<'a>(
             Err(reason) => return Err(keeping_drafts(planned, reason)),
         };
         if content.as_deref() != *target {
-            report(&saved.source, item, [*target, content.as_deref()])?;
+            report(&destination.source_words, item, [*target, content.as_deref()])?;
             planned.push(Planned {
                 index,
                 item,
@@ -159,7 +169,7 @@ fn edit(item: &SavedItem, target: Option<&str>, one: &Merged) -> Result<(String,
 
 /// Prints the changed keys of one configuration, or its changed lines if it has no keys.
 fn report(
-    source: &ChangeSource,
+    source_words: &[String],
     item: &SavedItem,
     [target, content]: [Option<&str>; 2],
 ) -> Result<(), CommandError> {
@@ -186,7 +196,7 @@ fn report(
     };
     output.print().map_err(CommandError::Output)?;
     for key in &changes.listed {
-        if let Some(word) = merge::source_word(source, key) {
+        if let Some(word) = merge::source_word(source_words, key) {
             note(format_args!(
                 "warning: {name}: the new value of {} has `{}` in it, so it may fit only the source. `--edit {name}` changes it",
                 Printable(&key.path),
