@@ -1,4 +1,5 @@
 // The administration: task 19, accounts, the audit log and the backup.
+
 import {
   button,
   Configurations,
@@ -11,7 +12,7 @@ import {
   YAML,
 } from './configurations/support';
 import { expect, test } from './harness/fixtures';
-import { sideLink } from './harness/locators';
+import { rowsOf, sideLink } from './harness/locators';
 
 const PASSWORD = 'a-password-of-the-test';
 
@@ -207,4 +208,27 @@ test('users change their own password, and an administrator locks them @long', a
   await user.click(button(dialog(page), 'Lock'));
   await expect(page.getByRole('row').filter({ hasText: username })).toContainText('Locked');
   await expect(cluster.api('GET', 'configurations', { token })).rejects.toThrow(/40[13]/);
+});
+
+test('an auditor lands in the audit log, gets no other tab, and filters by namespace @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  const [username, password] = [`eve-${namespace}`, 'password-of-eve'];
+  await cluster.api('POST', 'user', { query: { name: username }, body: { password, roles: ['ROLE_AUDITOR'] } });
+  for (const id of [namespace, `${namespace}-b`])
+    await cluster.api('PUT', 'configuration', {
+      query: { namespace: id, name: 'a' },
+      body: { content: 'a', baseVersion: '0' },
+    });
+  await user.open({ path: '/administration?tab=roles' });
+  await expect(rowsOf(page, 'Roles').filter({ hasText: 'ROLE_AUDITOR' })).toContainText('Reads only the audit log');
+  await page.goto('about:blank');
+  await user.open({ token: await cluster.login({ username, password }) });
+  await expect(page.getByRole('tab')).toHaveText(['Audit log']);
+  await expect(page.getByRole('navigation').getByRole('link')).toHaveText(['Administration']);
+  await page.getByRole('tabpanel').getByLabel('Namespace', { exact: true }).fill(`${namespace}-b`);
+  await expect(rowsOf(page, 'Audit log')).toHaveText([new RegExp(`${namespace}-b`)]);
 });

@@ -314,3 +314,23 @@ test('a name that has only subscribers can be dismissed on the overview @long', 
   await expect(page.getByRole('dialog')).toHaveCount(0);
   await expect(problem).toHaveCount(0);
 });
+
+test('in a narrow window the table of an address has the whole word "Quarantined" @long', async ({
+  user,
+  page,
+  connect,
+}) => {
+  await (await connect()).register('orders', { ip: '127.0.0.77', port: 80 });
+  await page.setViewportSize({ width: 390, height: 720 });
+  await user.open({ path: '/address?ip=127.0.0.77' });
+  const confirm = async (action: string) => {
+    await page.getByRole('button', { name: action }).click();
+    await page.getByRole('dialog').locator('[type=submit]').click();
+  };
+  await confirm('Quarantine all');
+  const word = page.locator('td .state > span', { hasText: 'Quarantined' });
+  expect(await word.evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
+  await page.reload();
+  await confirm('End quarantine');
+  await expect(word).toBeHidden();
+});

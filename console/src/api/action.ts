@@ -14,7 +14,7 @@ interface ActionState {
 /** Finds out whether the user has seen an outdated state. */
 export interface ChangeCheck {
   /** Reads again, and says whether the user is asked again; the run then ends without an error. With `isRefused`, a node has found a change. */
-  recheck(isRefused: boolean): Promise<boolean>;
+  recheck(isRefused: boolean, refusal?: ApiError): Promise<boolean>;
   /** The calls take no condition, so the run reads again before it sends them. */
   checksFirst?: boolean;
 }
@@ -39,12 +39,13 @@ export function useAction(): Action {
     const results: T[] = [];
     let error: Error | null = null;
     // Without an answer to that, the calls themselves tell what is wrong.
-    const asksAgain = async (isRefused: boolean) => (await check?.recheck(isRefused).catch(() => false)) ?? false;
-    let isAsked = Boolean(check?.checksFirst) && (await asksAgain(false));
+    const asksAgain = async (refusal?: ApiError) =>
+      (await check?.recheck(isCondition(refusal), refusal).catch(() => false)) ?? false;
+    let isAsked = Boolean(check?.checksFirst) && (await asksAgain());
     try {
       if (!isAsked) for (const request of calls) results.push(await send(request));
     } catch (failure) {
-      if (hasStatus(failure, 409) || hasStatus(failure, 404)) isAsked = await asksAgain(isCondition(failure));
+      if (hasStatus(failure, 409) || hasStatus(failure, 404)) isAsked = await asksAgain(failure);
       if (!isAsked) error = hasStatus(failure, 0) ? await outcomeOf(verify) : (failure as Error);
     }
     void refreshAll();
@@ -54,7 +55,8 @@ export function useAction(): Action {
   return { ...state, run, reset: () => setState(IDLE) };
 }
 
-const isCondition = ({ field }: ApiError) => CONDITIONS.includes(field ?? '');
+const isCondition = (refusal?: ApiError) =>
+  CONDITIONS.includes(refusal?.field ?? '') || refusal?.detail?.code === 'filesChanged';
 
 async function outcomeOf(verify?: () => Promise<boolean>): Promise<ApiError | null> {
   const applied = await verify?.().catch(() => undefined);

@@ -54,6 +54,8 @@ export class ApiError extends Error {
   readonly code: Schema['ErrorCode'] | Unanswered;
   readonly field: string | undefined;
   readonly detail: Schema['ErrorDetail'] | undefined;
+  /** Of a set: the file that it is about. */
+  readonly file: Schema['Name'] | undefined;
 
   constructor(status: number, body: Partial<Omit<Schema['ApiError'], 'code'>> & { code: ApiError['code'] }) {
     super(body.message ?? body.code);
@@ -61,6 +63,7 @@ export class ApiError extends Error {
     this.code = body.code;
     this.field = body.field ?? undefined;
     this.detail = body.detail ?? undefined;
+    this.file = body.file ?? undefined;
   }
 }
 

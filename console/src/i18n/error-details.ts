@@ -11,6 +11,8 @@ export interface Refusal {
   message: string;
   field?: string | null | undefined;
   detail?: Detail | null | undefined;
+  /** Of a set: the file that it is about. The English message names it. */
+  file?: Schema['Name'] | null | undefined;
 }
 
 const KINDS: Record<Schema['ItemKind'], string> = {
@@ -83,6 +85,8 @@ const CHINESE: Translations<Detail> = {
   missing: ({ kind, name }) => `${KINDS[kind] ?? ''} ${name} 不存在`,
   exists: ({ kind, name }) => `${KINDS[kind] ?? ''} ${name} 已存在`,
   publishedMeanwhile: ({ name }) => `${name} 已被他人发布了新版本`,
+  filesChanged: ({ names }) => `未做任何变更：${names.join('、')} 已被他人修改`,
+  needsAllFiles: '此操作需要其中所有文件的读写权限，而你无权读取部分文件',
   defaultNamespace: '默认命名空间不能修改或删除',
   namespaceInUse: (it) => `命名空间仍在使用，请先删除其中的 ${it.services} 个服务和 ${it.configurations} 个配置`,
   namespaceHasArtifacts: '命名空间仍在使用，请先删除其中的 Prompt 和 Skill',
@@ -193,8 +197,9 @@ const FIELDS = new Map(
 );
 
 /** A refusal in a language. `undefined` if it has no translation: rare ones have no detail, and later versions add codes. */
-export function refusalText({ message, field, detail }: Refusal, language: Language): string | undefined {
+export function refusalText({ message, field, detail, file }: Refusal, language: Language): string | undefined {
   if (language === 'en') return message;
   const text = byCode<Detail>(CHINESE, detail);
-  return field && detail && detail.code in OF_VALUES ? `${FIELDS.get(field) ?? field}：${text}` : text;
+  const label = field && detail && detail.code in OF_VALUES && (FIELDS.get(field) ?? field);
+  return text && [file?.name, label, text].filter(Boolean).join('：');
 }

@@ -35,3 +35,9 @@ export function useNeeds() {
     operate: (may: May = session.may): string | false => session.signedIn && !may.operate && t.rightToOperate,
   };
 }
+
+/** The user has no role but that of an auditor, so the audit log is all that the console can show. */
+export function useIsOnlyAuditor(): boolean {
+  const { mayAudit, caller } = useSession();
+  return Boolean(mayAudit && caller?.roles.every((role) => role === 'ROLE_AUDITOR'));
+}

@@ -20,7 +20,7 @@ import {
 } from 'lucide-react';
 import { useHasAny, useHasArtifacts } from '@/features/ai/presence';
 import { useMessages } from '@/i18n/messages';
-import { useSession } from '@/session/session';
+import { useIsOnlyAuditor, useSession } from '@/session/session';
 import { shellMessages } from './messages';
 
 const PAGES = [
@@ -59,7 +59,8 @@ export function usePages() {
     '/skills': useHasArtifacts('skill'),
     '/bridge': session.mayAdminister || !session.signedIn,
   };
-  return PAGES.filter(({ to }) => offered[to] ?? true);
+  const isOnlyAuditor = useIsOnlyAuditor();
+  return PAGES.filter(({ to }) => (isOnlyAuditor ? to === '/administration' : (offered[to] ?? true)));
 }
 
 export function SideBar({ pages, onNavigate }: { pages: ReturnType<typeof usePages>; onNavigate?: () => void }) {

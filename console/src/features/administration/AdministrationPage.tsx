@@ -5,6 +5,7 @@ import { oneOf } from '@/app/url-state';
 import { RulesTab } from '@/features/rules/RulesTab';
 import { WebhooksTab } from '@/features/webhooks/WebhooksTab';
 import { useMessages } from '@/i18n/messages';
+import { useIsOnlyAuditor } from '@/session/session';
 import { Page } from '@/ui/Page';
 import { Tabs } from '@/ui/Tabs';
 import { AuditTab } from './AuditTab';
@@ -31,19 +32,21 @@ const TABS = {
   audit: AuditTab,
   backup: BackupTab,
 };
-const IDS = Object.keys(TABS) as (keyof typeof TABS)[];
+type Id = keyof typeof TABS;
+const IDS = Object.keys(TABS) as [Id, ...Id[]];
 
 export function AdministrationPage() {
   const t = useMessages(messages);
   const [params] = useAdministrationParams();
   const navigate = useNavigate();
-  const tab = oneOf(params.tab, IDS) ?? 'namespaces';
+  const offered = useIsOnlyAuditor() ? (['audit'] as const) : IDS;
+  const tab = oneOf(params.tab, offered) ?? offered[0];
   const Content = TABS[tab];
   return (
     <Page title={t.title}>
       <Tabs
         label={t.title}
-        tabs={IDS.map((id) => ({ id, label: t.tabs[id] }))}
+        tabs={offered.map((id) => ({ id, label: t.tabs[id] }))}
         value={tab}
         onChange={(id) => navigate({ to: '/administration', search: { tab: id } })}
       >

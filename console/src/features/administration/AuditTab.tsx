@@ -1,4 +1,5 @@
 // The audit logs of all members.
+
 import { Link } from '@tanstack/react-router';
 import { ScrollText } from 'lucide-react';
 import { useMemo } from 'react';
@@ -6,12 +7,13 @@ import { call, type Schema } from '@/api/client';
 import { fetchAll, usePagedList } from '@/api/paged-list';
 import { keyIn } from '@/app/url-state';
 import { useMessages } from '@/i18n/messages';
-import { useNamespaceName } from '@/session/namespace';
+import { useNamespaceName, useNamespaces } from '@/session/namespace';
 import { Tag } from '@/ui/Badge';
 import { CsvButton } from '@/ui/download';
 import { FilterField } from '@/ui/FilterField';
 import { choicesOf, SelectField } from '@/ui/fields';
 import { ListTable } from '@/ui/ListTable';
+import { commonMessages } from '@/ui/messages';
 import { useIsNarrow } from '@/ui/narrow';
 import { SafeText } from '@/ui/SafeText';
 import { Empty, NoMatch } from '@/ui/states';
@@ -23,7 +25,14 @@ import { useAdministrationParams } from './url';
 
 type Entry = Schema['AuditEntry'];
 
-const NO_FILTERS = { text: undefined, who: undefined, verdict: undefined, since: undefined, until: undefined };
+const NO_FILTERS = {
+  text: undefined,
+  who: undefined,
+  inNamespace: undefined,
+  verdict: undefined,
+  since: undefined,
+  until: undefined,
+};
 const CSV_FIELDS = ['time', 'node', 'who', 'from', 'call', 'subject', 'verdict', 'reason', 'repetitions'] as const;
 const CSV_COLUMNS = {
   ...Object.fromEntries(CSV_FIELDS.map((field) => [field, (entry: Entry) => entry[field]])),
@@ -34,12 +43,18 @@ const CSV_COLUMNS = {
 export function AuditTab() {
   const t = useMessages(messages);
   const [params, setParams] = useAdministrationParams();
-  const { text, who } = params;
+  const common = useMessages(commonMessages);
+  const { text, who, inNamespace } = params;
+  // It is typed, since an auditor cannot list namespaces, and the log also has removed ones.
+  const typed = inNamespace?.trim() || undefined;
+  const known = useNamespaces().data ?? [];
+  const named = known.find(({ id }) => id === typed) ?? known.find(({ name }) => name === typed);
   const nameOf = useNamespaceName();
   const isNarrow = useIsNarrow();
   const query = {
     text,
     who,
+    namespace: named?.id ?? typed,
     verdict: keyIn(params.verdict, t.verdicts),
     since: toTime(params.since),
     until: toTime(params.until),
@@ -56,6 +71,11 @@ export function AuditTab() {
       <div className="toolbar audit-filters">
         <FilterField label={t.search} value={text} onChange={(next) => setParams({ text: next })} />
         <FilterField label={t.who} value={who} onChange={(next) => setParams({ who: next })} />
+        <FilterField
+          label={common.namespace}
+          value={inNamespace}
+          onChange={(next) => setParams({ inNamespace: next })}
+        />
         <SelectField
           inline
           label={t.outcome}

@@ -64,6 +64,7 @@ export const messages = defineMessages({
     role: 'Role',
     builtInRoles: {
       ROLE_VIEWER: 'Reads everything',
+      ROLE_AUDITOR: 'Reads only the audit log',
       ROLE_OPERATOR: 'Changes everything and operates the cluster',
       ROLE_ADMIN: 'Does everything, also users, audit log and backups',
     } as Record<string, string>,
@@ -243,6 +244,7 @@ export const messages = defineMessages({
     role: '角色',
     builtInRoles: {
       ROLE_VIEWER: '可读取全部内容',
+      ROLE_AUDITOR: '只能读取审计日志',
       ROLE_OPERATOR: '可修改全部内容并运维集群',
       ROLE_ADMIN: '全部权限，含用户、审计日志和备份',
     },

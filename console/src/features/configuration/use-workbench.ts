@@ -3,8 +3,7 @@
 import { useEffect, useEffectEvent, useState } from 'react';
 import { keyIn } from '@/app/url-state';
 import { useProposals } from '@/features/proposals/proposal';
-import { useRollouts } from '@/features/rollouts/rollout';
-import { nameKey } from '@/ui/links';
+import { rolloutOf, useRollouts } from '@/features/rollouts/rollout';
 import { type Publication, useListenerCounts } from './Delivery';
 import {
   FORMATS,
@@ -85,7 +84,7 @@ export function useWorkbench(name: Name, gray: string | undefined) {
     requirements,
     proposals: useProposals(name),
     rollouts,
-    rollout: rollouts.data?.find((each) => nameKey(each) === nameKey(name)),
+    rollout: rolloutOf(name, rollouts.data),
     editing,
     editorMemory,
     merge,

@@ -2,8 +2,8 @@
 
 import { useCallback, useState } from 'react';
 import { call, send } from '@/api/client';
+import { MOST_FILES } from '@/features/changes/files';
 import type { Name } from '@/features/configuration/data';
-import { MOST_PROPOSALS } from '@/features/configuration/review/use-rules';
 import { proposalMessages } from '@/features/proposals/messages';
 import { useMessages } from '@/i18n/messages';
 import { useNamespace } from '@/session/namespace';
@@ -34,9 +34,9 @@ export function CloneDialog(props: { originals: Name[]; onClose: () => void }) {
     },
     [originals, namespace, group, name],
   );
-  const { tooMany } = useMessages(proposalMessages);
+  const { tooManyFiles } = useMessages(proposalMessages);
   const readCopies = useCallback(async () => {
-    if (originals.length > MOST_PROPOSALS) throw new Error(tooMany(MOST_PROPOSALS));
+    if (originals.length > MOST_FILES) throw new Error(tooManyFiles(MOST_FILES));
     const copy = async (from: Name) => ({
       ...(await send(call('GET', 'configuration', { query: nameOf(from) }))),
       namespace,
@@ -44,7 +44,7 @@ export function CloneDialog(props: { originals: Name[]; onClose: () => void }) {
       name: name.trim() || from.name,
     });
     return { items: await Promise.all(originals.map(copy)), unrecognized: [] };
-  }, [originals, namespace, group, name, tooMany]);
+  }, [originals, namespace, group, name, tooManyFiles]);
   return (
     <TransferDialog
       title={t.cloneTitle(originals.length)}

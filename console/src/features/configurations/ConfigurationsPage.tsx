@@ -1,10 +1,13 @@
-// The list of configurations, and the search in their contents.
+// The list of configurations, the search in their contents, and the history of their changes.
+
 import { Link } from '@tanstack/react-router';
 import { Copy, Download, Plus, Trash2, Undo2, Upload } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { useApi } from '@/api/query';
+import { ChangesTab } from '@/features/changes/ChangesTab';
+import { changeMessages } from '@/features/changes/messages';
 import { FORMATS, useNeedsProposal } from '@/features/configuration/data';
 import { listDrafts } from '@/features/configuration/draft/storage';
 import { useMessages } from '@/i18n/messages';
@@ -18,6 +21,7 @@ import { commonMessages } from '@/ui/messages';
 import { Page, Toolbar } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
+import { Tabs } from '@/ui/Tabs';
 import { ValueFilter } from '@/ui/ValueFilter';
 import { CloneDialog } from './CloneDialog';
 import { CreateDialog } from './CreateDialog';
@@ -38,9 +42,12 @@ const NOTHING: ReadonlySet<string> = new Set();
 export function ConfigurationsPage() {
   const t = useMessages(messages);
   const filters = useFilters();
+  const { changes } = useMessages(changeMessages);
   const { namespace, query, view } = filters;
+  const tab = filters.params.tab === 'changes' ? 'changes' : 'list';
   const list = usePagedList(call('GET', 'configurations', { query }), {
     live: (event) => event.kind === 'configuration',
+    enabled: tab === 'list',
   });
   const readByLine = list.pages.reduce((sum, page) => sum + (page.readByLine ?? 0), 0);
   const [keys, setKeys] = useState(NOTHING);
@@ -70,23 +77,39 @@ export function ConfigurationsPage() {
     </>
   );
   return (
-    <Page title={t.title} namespace={filters.isEverywhere ? undefined : namespace} actions={actions}>
+    <Page title={t.title} namespace={filters.isEverywhere && tab === 'list' ? undefined : namespace} actions={actions}>
       <Drafts />
-      <Toolbar>
-        <FilterFields {...filters} />
-        <span className="grow" />
-        {selected.length > 0 && <SelectionActions rows={selected} opener={opener} />}
-      </Toolbar>
-      {readByLine > 0 && <Banner tone="info">{t.readByLine(readByLine)}</Banner>}
-      <ListTable
+      <Tabs
         label={t.title}
-        list={list}
-        columns={columns}
-        rowKey={nameKey}
-        selection={selection}
-        wrap={Boolean(query.content)}
-        empty={<EmptyList {...filters} />}
-      />
+        tabs={[
+          { id: 'list', label: t.list },
+          { id: 'changes', label: changes },
+        ]}
+        value={tab}
+        onChange={(id) => filters.setParams({ tab: id === 'list' ? undefined : id }, 'push')}
+      >
+        {tab === 'changes' ? (
+          <ChangesTab namespace={namespace} />
+        ) : (
+          <>
+            <Toolbar>
+              <FilterFields {...filters} />
+              <span className="grow" />
+              {selected.length > 0 && <SelectionActions rows={selected} opener={opener} />}
+            </Toolbar>
+            {readByLine > 0 && <Banner tone="info">{t.readByLine(readByLine)}</Banner>}
+            <ListTable
+              label={t.title}
+              list={list}
+              columns={columns}
+              rowKey={nameKey}
+              selection={selection}
+              wrap={Boolean(query.content)}
+              empty={<EmptyList {...filters} />}
+            />
+          </>
+        )}
+      </Tabs>
       {dialog?.name === 'create' && <CreateDialog namespace={namespace} onClose={close} />}
       {dialog?.name === 'import' && <ImportDialog namespace={namespace} onClose={close} />}
       {dialog?.name === 'export' && (

@@ -1,6 +1,8 @@
-// Imports a zip file of configurations, after a preview.
+// Imports a zip file of configurations, or a saved change, after a preview.
+
 import { useCallback, useMemo, useState } from 'react';
 import { call, send } from '@/api/client';
+import { TakeOverDialog } from '@/features/changes/take-over/TakeOverDialog';
 import { useMessages } from '@/i18n/messages';
 import { FileField } from '@/ui/fields';
 import { messages } from './messages';
@@ -19,6 +21,9 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
     () => file && (() => send(call('POST', 'configurations/unpack', { query: { namespace }, body: file }))),
     [namespace, file],
   );
+  const field = <FileField label={t.file} hint={t.fileHint} accept=".zip,.json" onChange={setFile} />;
+  if (file?.name.toLowerCase().endsWith('.json'))
+    return <TakeOverDialog namespace={namespace} file={file} fileField={field} onClose={onClose} />;
   return (
     <TransferDialog
       title={t.importTitle}
@@ -28,7 +33,7 @@ export function ImportDialog({ namespace, onClose }: { namespace: string; onClos
       readCopies={readCopies}
       onClose={onClose}
     >
-      <FileField label={t.file} hint={t.fileHint} accept=".zip" onChange={setFile} />
+      {field}
     </TransferDialog>
   );
 }

@@ -53,7 +53,11 @@ export function TransferDialog({ title, verb, onClose, children, ...source }: Pr
   const [policy, setPolicy] = useState<TransferOptions['policy']>('skip');
   const [report, setReport] = useState<Report>();
   const [note, setNote] = useState('');
-  const { rules, risks, choice, preview, writes, calls } = useTransfer(source, policy, note.trim() || undefined);
+  const { rules, risks, choice, preview, writes, proposalCount, calls } = useTransfer(
+    source,
+    policy,
+    note.trim() || undefined,
+  );
   const [round, setRound] = useState(0);
   const recheck = async (isRefused: boolean) => {
     if (isRefused) {
@@ -117,7 +121,8 @@ export function TransferDialog({ title, verb, onClose, children, ...source }: Pr
         preview.pending && <Skeleton />
       )}
       {!asProposal && risks.field}
-      <ProposalField choice={choice} count={writes.length} />
+      <ProposalField choice={choice} count={proposalCount} />
+      {proposalCount === 1 && writes.length > 1 && <p className="muted">{proposals.allInOne(writes.length)}</p>}
       {asProposal && <TextField label={t.note} maxLength={1_000} value={note} onChange={setNote} />}
       <RuleFields rules={rules} />
     </ActionDialog>

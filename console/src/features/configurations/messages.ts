@@ -6,6 +6,7 @@ const configurations = (count: number) => plural(count, 'configuration');
 export const messages = defineMessages({
   en: {
     title: 'Configurations',
+    list: 'List',
     readByLine: (count: number) =>
       `${plural(count, 'content')} could be read only by line, and may have this key. The cause is a format without keys, a syntax error, or the size.`,
     dataId: 'Data ID',
@@ -68,7 +69,7 @@ export const messages = defineMessages({
 
     import: 'Import',
     importTitle: 'Import configurations',
-    file: 'Zip file',
+    file: 'Zip file or saved change',
     fileHint: 'An export of Rollcall or of Nacos. Nothing is written until you confirm.',
     clone: 'Clone',
     cloneTitle: (count: number) => `Clone ${configurations(count)}`,
@@ -100,6 +101,7 @@ export const messages = defineMessages({
   },
   zh: {
     title: '配置列表',
+    list: '列表',
     readByLine: (count) =>
       `有 ${formatNumber(count)} 个内容只能按行搜索，其中可能有这个键。原因是格式没有键、有语法错误或内容过大。`,
     dataId: 'Data ID',
@@ -159,7 +161,7 @@ export const messages = defineMessages({
 
     import: '导入',
     importTitle: '导入配置',
-    file: 'zip 文件',
+    file: 'zip 文件或保存的变更',
     fileHint: 'Rollcall 或 Nacos 导出的文件。确认之前不会写入任何内容。',
     clone: '克隆',
     cloneTitle: (count) => `克隆 ${formatNumber(count)} 个配置`,

@@ -1,5 +1,7 @@
-// An import or a clone as proposals, one for each configuration that it would write.
+// An import or a clone as a proposal. What does not fit one set gets a proposal for each configuration.
+
 import { call, type Schema } from '@/api/client';
+import { fitsOneSet } from '@/features/changes/files';
 import { fetchRelease, type Name, NO_VERSION, type Release } from '@/features/configuration/data';
 import { nameOf } from '@/ui/links';
 
@@ -15,6 +17,18 @@ export type Policy = 'skip' | 'overwrite';
 
 export function proposalOf(copy: Copy, baseVersion: string, note: string | undefined) {
   return call('POST', 'proposal', { query: nameOf(copy), body: { ...proposedPart(copy), baseVersion, note } });
+}
+
+export function proposalsOf(copies: (Copy & { baseVersion: string })[], note: string | undefined) {
+  const [first, second] = copies;
+  if (!first || !second || !fitsOneSet(copies)) return copies.map((copy) => proposalOf(copy, copy.baseVersion, note));
+  const items = copies.map(({ group, name, baseVersion, ...copy }) => ({
+    ...proposedPart(copy),
+    group,
+    name,
+    baseVersion,
+  }));
+  return [call('POST', 'proposal', { query: nameOf(first), body: { items, note } })];
 }
 
 function proposedPart({ content, type, description, application, tags }: Omit<Release, 'version'>) {

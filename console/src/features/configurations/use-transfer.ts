@@ -1,4 +1,4 @@
-// What an import or a clone would do, and its calls: one that writes, or a proposal for each configuration.
+// What an import or a clone would do, and its calls: one that writes, or those that propose it.
 
 import { useMemo, useState } from 'react';
 import type { ApiCall, Schema } from '@/api/client';
@@ -8,7 +8,7 @@ import { MOST_PROPOSALS, useProposalChoice, useRules } from '@/features/configur
 import { useMessages } from '@/i18n/messages';
 import { useRisks } from '@/ui/risks';
 import { messages } from './messages';
-import { type Copies, type Policy, planProposals, proposalOf } from './proposed-transfer';
+import { type Copies, type Policy, planProposals, proposalsOf } from './proposed-transfer';
 
 const PAUSE_MS = 200;
 
@@ -59,13 +59,20 @@ export function useTransfer({ namespace, requestOf, readCopies }: TransferSource
   const items: Item[] = (!preview.pending && preview.data?.items) || [];
   const writes = items.filter(isWritten).map(named);
   const request = requestOf({ policy, dryRun: false, ifMatch: dryRun.data?.etag ?? undefined });
-  const proposals =
-    proposed.data?.items.filter(isWritten).map((each) => proposalOf(each, each.baseVersion, note)) ?? [];
+  const proposals = proposalsOf(proposed.data?.items.filter(isWritten) ?? [], note);
   const isReady = request && writes.length > 0 && proposals.length <= MOST_PROPOSALS;
   const calls: ApiCall<Schema['TransferReport'] | Schema['Proposal']>[] = isReady
     ? asProposal
       ? proposals
       : [request]
     : [];
-  return { rules, risks, choice, preview, writes, calls: rules.sendable(calls).map(risks.allowing) };
+  return {
+    rules,
+    risks,
+    choice,
+    preview,
+    writes,
+    proposalCount: proposals.length,
+    calls: rules.sendable(calls).map(risks.allowing),
+  };
 }

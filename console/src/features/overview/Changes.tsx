@@ -4,6 +4,8 @@ import { Link } from '@tanstack/react-router';
 import { ChevronRight, Footprints, GitPullRequest } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import type { Schema } from '@/api/client';
+import { type FileSet, fileCount, isSeveral } from '@/features/changes/files';
+import { changeMessages } from '@/features/changes/messages';
 import { proposalMessages } from '@/features/proposals/messages';
 import { useProposals } from '@/features/proposals/proposal';
 import { rolloutMessages } from '@/features/rollouts/messages';
@@ -11,7 +13,7 @@ import { Cause, isActive, toneOf, useRollouts } from '@/features/rollouts/rollou
 import { useMessages } from '@/i18n/messages';
 import { Tag, TONE_ICONS, type Tone } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
-import { nameKey, nameOf, PlaceTag, QualifiedName } from '@/ui/links';
+import { nameOf, PlaceTag, QualifiedName } from '@/ui/links';
 import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Time } from '@/ui/Time';
@@ -29,7 +31,7 @@ export function Changes() {
     <>
       <ChangeList title={t.rollouts}>
         {rollouts.map((rollout) => (
-          <Change key={nameKey(rollout)} name={rollout} tone={toneOf(rollout)} time={rollout.changedAt}>
+          <Change key={rollout.id} name={rollout} tone={toneOf(rollout)} time={rollout.changedAt}>
             {ofRollouts.states[rollout.state]} · {ofRollouts.stepOf(rollout.step, rollout.steps.length)}
             {rollout.finding && (
               <span className="muted">
@@ -80,7 +82,7 @@ function ChangeList({ title, children }: { title: string; children: ReactNode[] 
 }
 
 interface ChangeProps {
-  name: Schema['Name'];
+  name: Schema['Name'] & FileSet;
   /** Its id. Without one, the change is a rollout. */
   proposal?: string;
   tone: Tone;
@@ -89,6 +91,7 @@ interface ChangeProps {
 }
 
 function Change({ name, proposal, tone, time, children }: ChangeProps) {
+  const { andMore } = useMessages(changeMessages);
   const Icon = proposal ? GitPullRequest : tone === 'info' ? Footprints : TONE_ICONS[tone];
   return (
     <li>
@@ -101,6 +104,7 @@ function Change({ name, proposal, tone, time, children }: ChangeProps) {
         <span className="grow">
           <strong>
             <QualifiedName name={name} bare />
+            {isSeveral(name) && ` ${andMore(fileCount(name) - 1)}`}
           </strong>{' '}
           {children}
         </span>

@@ -1,6 +1,6 @@
 // The first page: problems, then counts, charts and the latest events.
 
-import { Link, useSearch } from '@tanstack/react-router';
+import { Link, Navigate, useSearch } from '@tanstack/react-router';
 import { lazy, Suspense } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
@@ -12,6 +12,7 @@ import { useMessages } from '@/i18n/messages';
 import { useIsNodeSilent } from '@/live/node-silence';
 import { inNamespace } from '@/live/relevance';
 import { useNamespace } from '@/session/namespace';
+import { useIsOnlyAuditor } from '@/session/session';
 import { Page, Section } from '@/ui/Page';
 import { Loaded, Skeleton } from '@/ui/states';
 import { Changes } from './Changes';
@@ -28,6 +29,10 @@ const POLL_MS = 5_000;
 const isRare = ({ subject }: Schema['Event']) => subject.type !== 'instance';
 
 export function OverviewPage() {
+  return useIsOnlyAuditor() ? <Navigate to="/administration" replace /> : <Overview />;
+}
+
+function Overview() {
   const t = useMessages(overviewMessages);
   const namespace = useNamespace();
   const range = keyIn(useSearch({ from: '/' }).range, t.ranges) ?? '1h';

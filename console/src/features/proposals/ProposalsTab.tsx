@@ -1,13 +1,15 @@
 // The open and the closed proposals for a configuration, each with its differences from the version that its author saw.
 
+import { Link } from '@tanstack/react-router';
 import { Check, GitMerge, GitPullRequest, Pencil, X } from 'lucide-react';
 import { useState } from 'react';
-import { hasStatus, type Schema } from '@/api/client';
-import { NO_RELEASE, NO_VERSION, type Release, useVersion } from '@/features/configuration/data';
+import type { Schema } from '@/api/client';
+import { FileNames } from '@/features/changes/FileList';
+import { fileCount, fileIn, filesOf, isSeveral } from '@/features/changes/files';
+import { changeMessages } from '@/features/changes/messages';
+import type { Release } from '@/features/configuration/data';
 import { hasChanges } from '@/features/configuration/draft/use-draft';
-import { DiffView } from '@/features/configuration/editor/DiffView';
 import { messages } from '@/features/configuration/messages';
-import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
 import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
 import { useConfigurationParams } from '@/features/configuration/url';
 import type { Workbench } from '@/features/configuration/use-workbench';
@@ -19,9 +21,10 @@ import { SelectField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, Empty, Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
-import { ApprovalReview, concernedBy, Effects, EndingDialog } from './dialogs';
+import { ApprovalReview, concernedBy, EndingDialog, SetApproval } from './dialogs';
 import { proposalMessages } from './messages';
-import { type FullProposal, type Proposal, proposedAttributes, useProposalContent, useProposals } from './proposal';
+import { LoadedFile, OutdatedNotice, PlannedRollout, type Proposed, ProposedFiles } from './ProposedFiles';
+import { type FullProposal, type Proposal, proposedAttributes, useProposals } from './proposal';
 
 /** A dialog keeps the proposal as it was when it opened. */
 interface Decision {
@@ -31,17 +34,19 @@ interface Decision {
 }
 
 export function ProposalsTab({ bench }: { bench: Workbench }) {
-  const t = useMessages(proposalMessages);
+  const [t, ofSets] = [useMessages(proposalMessages), useMessages(changeMessages)];
   const [params, setParams] = useConfigurationParams();
   const [decision, setDecision] = useState<Decision>();
   const query = useProposals(bench.name, true);
   const known = query.data ?? [];
   const all = [...known.filter(({ closed }) => !closed), ...known.filter(({ closed }) => closed).reverse()];
   const shown = all.find(({ id }) => id === params.proposal) ?? all[0];
-  const choices = all.map(({ id, closed, author, note }) => ({
-    value: id,
-    label: shorten([id, closed && t.outcomes[closed.outcome], author, note].filter(Boolean).join(' · '), 80),
-  }));
+  const choices = all.map((proposal) => {
+    const { id, closed, author, note } = proposal;
+    const size = isSeveral(proposal) && ofSets.count(fileCount(proposal));
+    const parts = [id, closed && t.outcomes[closed.outcome], size, author, note];
+    return { value: id, label: shorten(parts.filter(Boolean).join(' · '), 80) };
+  });
   const close = () => setDecision(undefined);
   /** Makes it the draft. An outdated one is merged, as any draft that another author has overtaken. */
   const revise = (proposal: FullProposal, base: Release) => {
@@ -85,7 +90,13 @@ export function ProposalsTab({ bench }: { bench: Workbench }) {
         }
       </Loaded>
       {decision &&
-        (decision.action === 'approve' ? (
+        (decision.action === 'approve' && isSeveral(decision.proposal) ? (
+          <SetApproval
+            proposal={decision.proposal}
+            listed={all.find(({ id }) => id === decision.proposal.id) ?? decision.proposal}
+            onClose={close}
+          />
+        ) : decision.action === 'approve' ? (
           <ApprovalReview
             bench={bench}
             proposal={decision.proposal}
@@ -117,18 +128,9 @@ interface DetailsProps {
 }
 
 function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
-  const t = useMessages(proposalMessages);
-  const words = useMessages(messages);
-  const publishedLabel = usePublishedLabel();
-  const query = useProposalContent(listed);
-  const current = bench.configuration ?? NO_RELEASE;
-  const { baseVersion, outdated, closed } = listed;
-  const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
-  const isGone = hasStatus(former.error, 404);
-  // Without its base, a merge asks about all lines that differ.
-  const known = baseVersion === current.version ? current : isGone && { version: baseVersion, content: '' };
-  const baseLabel = outdated && baseVersion !== NO_VERSION ? words.version(baseVersion) : publishedLabel(baseVersion);
-  const view = (proposal: FullProposal, base: Release) => (
+  const [t, { together }] = [useMessages(proposalMessages), useMessages(changeMessages)];
+  const { outdated, closed } = listed;
+  const view = ({ proposal, base }: Proposed) => (
     <>
       <div className="page-header">
         <Heading proposal={listed} />
@@ -140,28 +142,27 @@ function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
         />
       </div>
       {closed && <Outcome end={closed} />}
-      {outdated && !closed && <Banner tone="warning">{t.outdatedText}</Banner>}
+      {outdated && !closed && <OutdatedNotice listed={listed} />}
       {offersDraft(bench, listed) && hasChanges(bench.editing.draft) && <Banner tone="info">{t.hasDraft}</Banner>}
       {!closed && !outdated && (
-        <RolloutNotice name={bench.name} concerned={{ ...concernedBy(proposal), asProposal: true }} />
+        <RolloutNotice name={filesOf(listed)} concerned={{ ...concernedBy(proposal), asProposal: true }} />
       )}
-      {!closed && <Effects bench={bench} proposal={proposal} />}
-      <DiffView
-        name={bench.name}
-        format={proposal.type ?? bench.format}
-        before={{ label: isGone ? t.baseIsGone : baseLabel, content: base.content, format: base.type }}
-        after={{ label: t.numbered(proposal.id), content: proposal.content ?? '' }}
-      />
+      <FileNames set={listed} lead={together} tab="text" />
+      {!closed && isSeveral(listed) && <PlannedRollout proposal={proposal} />}
+      <ProposedFiles key={listed.id} listed={listed} />
     </>
   );
   return (
-    <Loaded query={query}>
-      {(proposal) => (known ? view(proposal, known) : <Loaded query={former}>{(base) => view(proposal, base)}</Loaded>)}
-    </Loaded>
+    <LoadedFile listed={listed} file={fileIn(listed, bench.name) ?? listed}>
+      {view}
+    </LoadedFile>
   );
 }
 
-function offersDraft(bench: Workbench, { closed, outdated, mayWithdraw, remove }: Proposal): boolean {
+/** A draft is of one file, so a set has none. */
+function offersDraft(bench: Workbench, proposal: Proposal): boolean {
+  const { closed, outdated, mayWithdraw, remove } = proposal;
+  if (isSeveral(proposal)) return false;
   return (closed ? closed.outcome !== 'approved' : outdated || mayWithdraw) && !remove && bench.canEdit;
 }
 
@@ -178,14 +179,12 @@ function Buttons({ bench, listed, onDecide, onRevise }: ButtonsProps) {
   const { outdated, closed, mayApprove, mayReject, mayWithdraw } = listed;
   const ending = mayWithdraw ? 'withdraw' : 'reject';
   const merges = outdated && !closed;
+  const { allFiles } = useMessages(changeMessages);
+  const lacking = bench.needs || (isSeveral(listed) && !mayWithdraw && !mayReject ? allFiles : t.secondUser);
   return (
     <div className="row">
       {!closed && (
-        <Button
-          icon={X}
-          needs={!mayWithdraw && !mayReject && (bench.needs || t.secondUser)}
-          onPress={() => onDecide(ending)}
-        >
+        <Button icon={X} needs={!mayWithdraw && !mayReject && lacking} onPress={() => onDecide(ending)}>
           {t.endings[ending]}
         </Button>
       )}
@@ -200,12 +199,7 @@ function Buttons({ bench, listed, onDecide, onRevise }: ButtonsProps) {
         </Button>
       )}
       {!outdated && !closed && (
-        <Button
-          icon={Check}
-          variant="primary"
-          needs={!mayApprove && (bench.needs || t.secondUser)}
-          onPress={() => onDecide('approve')}
-        >
+        <Button icon={Check} variant="primary" needs={!mayApprove && lacking} onPress={() => onDecide('approve')}>
           {t.approve}
         </Button>
       )}
@@ -213,11 +207,20 @@ function Buttons({ bench, listed, onDecide, onRevise }: ButtonsProps) {
   );
 }
 
-function Outcome({ end: { outcome, by, time, remark, replacedBy } }: { end: Schema['ProposalEnd'] }) {
-  const t = useMessages(proposalMessages);
+function Outcome({ end: { outcome, by, time, remark, replacedBy, change } }: { end: Schema['ProposalEnd'] }) {
+  const [t, ofSets] = [useMessages(proposalMessages), useMessages(changeMessages)];
   const parts = [t.outcomes[outcome], replacedBy && t.numbered(replacedBy), by, remark && `“${remark}”`];
   return (
-    <Banner tone={outcome === 'approved' ? 'good' : outcome === 'rejected' ? 'warning' : 'info'}>
+    <Banner
+      tone={outcome === 'approved' ? 'good' : outcome === 'rejected' ? 'warning' : 'info'}
+      action={
+        change && (
+          <Link className="button small" to="/configurations" search={{ tab: 'changes', change }}>
+            {ofSets.numbered(change)}
+          </Link>
+        )
+      }
+    >
       <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText> · <Time value={time} />
     </Banner>
   );

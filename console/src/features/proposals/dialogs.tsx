@@ -2,25 +2,26 @@
 
 import { useState } from 'react';
 import { call } from '@/api/client';
+import { ConcernsAll } from '@/features/changes/FileList';
+import { fileCount, filesOf } from '@/features/changes/files';
 import { isPublished, NO_VERSION, type Release } from '@/features/configuration/data';
 import { messages } from '@/features/configuration/messages';
-import { AttributeChanges } from '@/features/configuration/review/AttributeChanges';
 import type { Concerned } from '@/features/configuration/review/audience';
 import { ReviewDialog, usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { RolloutNotice } from '@/features/configuration/review/RolloutNotice';
 import { isRollingOut } from '@/features/configuration/review/use-procedure';
 import { useConfigurationParams } from '@/features/configuration/url';
 import type { Workbench } from '@/features/configuration/use-workbench';
-import { rolloutMessages } from '@/features/rollouts/messages';
-import { PlanSummary } from '@/features/rollouts/PlanFields';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { TextField } from '@/ui/fields';
 import { nameOf } from '@/ui/links';
-import { Facts } from '@/ui/Page';
-import { Banner } from '@/ui/states';
+import { SafeText } from '@/ui/SafeText';
+import { reveal } from '@/ui/states';
 import { toast } from '@/ui/toast';
 import { proposalMessages } from './messages';
-import { type FullProposal, fetchProposals, proposedAttributes, queryOf } from './proposal';
+import { Effects, OutdatedNotice, PlannedRollout, ProposedFiles } from './ProposedFiles';
+import { type FullProposal, fetchProposals, type Proposal, queryOf } from './proposal';
 
 interface Props {
   bench: Workbench;
@@ -29,26 +30,6 @@ interface Props {
 
 export function concernedBy({ remove, rollout }: FullProposal): Concerned {
   return { formal: true, removal: remove, inSteps: Boolean(rollout) };
-}
-
-/** What an approval does beside changing the content. */
-export function Effects({ bench, proposal }: Props) {
-  const t = useMessages(proposalMessages);
-  const { rollout } = useMessages(rolloutMessages);
-  const plan = proposal.rollout;
-  return (
-    <>
-      {proposal.remove && <Banner tone="warning">{t.removal}</Banner>}
-      {proposal.verbatimSecrets && (
-        <Banner tone="warning">{t.verbatimSecrets(proposal.verbatimSecrets.join(', '))}</Banner>
-      )}
-      {plan && <Facts facts={[[rollout, <PlanSummary key="plan" plan={plan} />]]} />}
-      <AttributeChanges
-        before={bench.configuration ? bench.attributes : undefined}
-        after={proposedAttributes(proposal)}
-      />
-    </>
-  );
 }
 
 export function ApprovalReview(props: Props & { base: Release; onMerge: () => void; onClose: () => void }) {
@@ -82,7 +63,7 @@ export function ApprovalReview(props: Props & { base: Release; onMerge: () => vo
           ? { text: t.outdatedText, action: proposal.remove ? words.reviewAgain : words.merge, onAction: onMerge }
           : undefined
       }
-      notices={<Effects bench={bench} proposal={proposal} />}
+      notices={<Effects proposal={proposal} base={base} />}
       onDone={(answer) => {
         if (answer?.version) bench.setPublication({ version: answer.version, isGray: false });
         else toast(t.approved);
@@ -91,6 +72,54 @@ export function ApprovalReview(props: Props & { base: Release; onMerge: () => vo
       }}
       onClose={onClose}
     />
+  );
+}
+
+/** `listed` follows the events, so the dialog learns when a file changes. The digest is that of `proposal`. */
+export function SetApproval({
+  proposal,
+  listed,
+  onClose,
+}: {
+  proposal: FullProposal;
+  listed: Proposal;
+  onClose: () => void;
+}) {
+  const t = useMessages(proposalMessages);
+  const [, setParams] = useConfigurationParams();
+  const [remark, setRemark] = useState('');
+  const request = call('POST', 'proposal/approve', {
+    query: queryOf(proposal),
+    body: { digest: proposal.digest, remark: remark.trim() || undefined },
+  });
+  const isOutdated = listed.outdated && !listed.closed;
+  const isApproved = ({ id, closed }: Proposal) => id === proposal.id && closed?.outcome === 'approved';
+  return (
+    <ActionDialog
+      title={<SafeText>{t.approveSetTitle(fileCount(proposal), proposal.author)}</SafeText>}
+      namespace={proposal.namespace}
+      size="full"
+      calls={isOutdated ? [] : [request]}
+      verify={async () => (await fetchProposals(nameOf(proposal), true)).some(isApproved)}
+      confirm={t.approveAnd[proposal.rollout ? 'roll' : 'publish']}
+      done={t.approved}
+      onDone={([answer]) => {
+        setParams(answer?.rollout ? { tab: 'rollout', proposal: undefined } : { proposal: proposal.id });
+        onClose();
+      }}
+      onClose={onClose}
+    >
+      {isOutdated && (
+        <div ref={reveal}>
+          <OutdatedNotice listed={listed} />
+        </div>
+      )}
+      <ConcernsAll set={proposal} />
+      <RolloutNotice name={filesOf(proposal)} concerned={concernedBy(proposal)} />
+      <PlannedRollout proposal={proposal} />
+      <ProposedFiles isReview listed={listed} />
+      <TextField label={t.remark} maxLength={1_000} value={remark} onChange={setRemark} />
+    </ActionDialog>
   );
 }
 
@@ -120,6 +149,7 @@ export function EndingDialog({ action, proposal, onDone, onClose }: EndingProps)
       onClose={onClose}
     >
       <p>{t.endingText}</p>
+      <ConcernsAll set={proposal} />
       {action === 'reject' && (
         <TextField label={t.remark} maxLength={1_000} value={remark} onChange={setRemark} autoFocus />
       )}

@@ -40,6 +40,12 @@ export const proposalMessages = defineMessages({
     endingText: 'Nothing is published. The proposal stays here for 7 days, and can be revised.',
     ended: { reject: 'The proposal is rejected', withdraw: 'The proposal is withdrawn' },
     tooMany: (most: number) => `You can have at most ${most} open proposals. Choose fewer configurations.`,
+    tooManyFiles: (most: number) => `A proposal has at most ${most} configurations. Choose fewer.`,
+    allInOne: (count: number) =>
+      `One proposal has all ${count} configurations, and one approval publishes them together.`,
+    outdatedFiles: (names: string) =>
+      `Changed since the proposal was opened: ${names}. Nothing of it can be approved, so its author must propose the set anew.`,
+    approveSetTitle: (count: number, author: string) => `Approve the change of ${count} files by ${author}`,
     eachOwn: 'Each configuration gets a proposal of its own. Nothing changes before another user approves.',
   },
   zh: {
@@ -73,6 +79,10 @@ export const proposalMessages = defineMessages({
     endingText: '不会发布任何内容。申请将在此保留 7 天，可修改后重新提交。',
     ended: { reject: '申请已驳回', withdraw: '申请已撤销' },
     tooMany: (most) => `每人最多有 ${most} 个待审批的申请，请少选一些配置。`,
+    tooManyFiles: (most) => `一个变更申请最多包含 ${most} 个配置，请少选一些。`,
+    allInOne: (count) => `全部 ${count} 个配置合为一个变更申请，批准后一起发布。`,
+    outdatedFiles: (names) => `${names} 在申请提交之后已被修改。整个申请都无法批准，须由申请人重新提交。`,
+    approveSetTitle: (count, author) => `批准 ${author} 对 ${count} 个文件的变更`,
     eachOwn: '每个配置各生成一个变更申请，经另一位用户批准后才会生效。',
   },
 });

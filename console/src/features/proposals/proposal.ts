@@ -3,6 +3,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { call, type Schema, send } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
+import { queryClient } from '@/api/query';
+import { fileIn } from '@/features/changes/files';
 import { nameKey, nameOf } from '@/ui/links';
 
 export type Proposal = Schema['Proposal'];
@@ -15,17 +17,22 @@ export const fetchProposals = (name?: Schema['Name'], includeClosed?: true) =>
 
 /** The open ones of one configuration, or of all. */
 export function useProposals(name?: Schema['Name'], includeClosed?: true) {
+  const queryKey = ['proposals', name, includeClosed];
+  const concerns = (subject: Schema['Name']) =>
+    !name ||
+    nameKey(subject) === nameKey(name) ||
+    Boolean(queryClient.getQueryData<Proposal[]>(queryKey)?.some((proposal) => fileIn(proposal, subject)));
   return useQuery({
-    queryKey: ['proposals', name, includeClosed],
+    queryKey,
     queryFn: () => fetchProposals(name, includeClosed),
-    // A publication outdates them.
-    meta: { live: ({ subject }) => subject.type === 'configuration' && (!name || nameKey(subject) === nameKey(name)) },
+    // A publication of any of their files outdates them.
+    meta: { live: ({ subject }) => subject.type === 'configuration' && concerns(subject) },
   });
 }
 
 /** It is read once for each digest while it is shown, and so not again after its end, which a cluster may not keep. */
-export function useProposalContent(proposal: Proposal) {
-  const query = { ...queryOf(proposal), includeClosed: true };
+export function useProposalContent(proposal: Proposal, file: Schema['Name']) {
+  const query = { ...nameOf(file), id: proposal.id, includeClosed: true };
   return useQuery({
     queryKey: ['proposal', query, proposal.digest],
     queryFn: ({ signal }) => send(call('GET', 'proposal', { query }), signal),

@@ -2,11 +2,23 @@
 
 import { ArrowUpToLine, FileDiff, Pause, Pencil, Play, Undo2, X } from 'lucide-react';
 import { useState } from 'react';
-import { call } from '@/api/client';
-import { NO_RELEASE, NO_VERSION, useVersion } from '@/features/configuration/data';
+import { call, type Schema } from '@/api/client';
+import { ConcernsAll, FileList } from '@/features/changes/FileList';
+import { FileReach } from '@/features/changes/FileReach';
+import { fileCount, filesOf, isSeveral } from '@/features/changes/files';
+import { changeMessages } from '@/features/changes/messages';
+import {
+  formatOf,
+  NO_RELEASE,
+  NO_VERSION,
+  type Release,
+  useConfiguration,
+  useVersion,
+} from '@/features/configuration/data';
 import { attributesOf } from '@/features/configuration/draft/attributes';
 import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
+import { messages } from '@/features/configuration/messages';
 import { Reach } from '@/features/configuration/review/Reach';
 import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
 import { RuleFields } from '@/features/configuration/review/RuleFields';
@@ -16,16 +28,25 @@ import type { Workbench } from '@/features/configuration/use-workbench';
 import { useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
 import { ActionDialog } from '@/ui/ActionDialog';
+import { Tag } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { Dialog } from '@/ui/Dialog';
-import { nameKey } from '@/ui/links';
+import { nameOf } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { useShown } from '@/ui/shown';
 import { Loaded } from '@/ui/states';
 import { rolloutMessages } from './messages';
 import { typedPlan } from './plan';
-import { fetchRollouts, isActive, isGray, type Rollout, useRolloutAttributes, useRolloutContent } from './rollout';
+import {
+  fetchRollouts,
+  isActive,
+  isGray,
+  type Rollout,
+  rolloutOf,
+  useRolloutAttributes,
+  useRolloutContent,
+} from './rollout';
 
 const ICONS = { pause: Pause, resume: Play, abort: Undo2, promote: ArrowUpToLine, dismiss: X };
 
@@ -41,6 +62,7 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
   const [chosen, setChosen] = useState<Control | 'changes'>();
   const { name: query, needs } = bench;
   const close = () => setChosen(undefined);
+  const subject = useSubject(rollout);
   const isPublished = rollout.state === 'watching' || rollout.state === 'promoted';
   return (
     <div className="row">
@@ -49,7 +71,9 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           {t.changes}
         </Button>
       )}
-      {!isPublished && !isActive(rollout) && bench.canEdit && !bench.gray && <Revise bench={bench} rollout={rollout} />}
+      {!isPublished && !isActive(rollout) && bench.canEdit && !bench.gray && !isSeveral(rollout) && (
+        <Revise bench={bench} rollout={rollout} />
+      )}
       {controlsOf(rollout).map((control) => (
         <Button
           key={control}
@@ -62,8 +86,8 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
         </Button>
       ))}
       {chosen === 'changes' && !isPublished && (
-        <Dialog title={<SafeText>{query.name}</SafeText>} namespace={query.namespace} size="full" onClose={close}>
-          <Changes bench={bench} rollout={rollout} />
+        <Dialog title={<SafeText>{subject}</SafeText>} namespace={query.namespace} size="full" onClose={close}>
+          <Changes rollout={rollout} />
         </Dialog>
       )}
       {chosen === 'promote' && <Promotion bench={bench} rollout={rollout} onClose={close} />}
@@ -85,7 +109,7 @@ function useShownRollout(first: Rollout, control: Control) {
   const [t, common] = [useMessages(rolloutMessages), useMessages(commonMessages)];
   const stops = control === 'pause' || control === 'abort';
   return useShown(first, {
-    read: async () => (await fetchRollouts(first.namespace)).find((each) => nameKey(each) === nameKey(first)),
+    read: async () => rolloutOf(first, await fetchRollouts(first.namespace)),
     facts: ({ id, state }) => [
       [t.rollout, id],
       [common.state, stops ? undefined : t.states[state]],
@@ -96,16 +120,17 @@ function useShownRollout(first: Rollout, control: Control) {
 
 function ControlDialog({ control, bench, onClose, ...props }: DialogProps & { control: Exclude<Control, 'promote'> }) {
   const t = useMessages(rolloutMessages);
-  const [{ id }, shown] = useShownRollout(props.rollout, control);
+  const [rollout, shown] = useShownRollout(props.rollout, control);
+  const subject = useSubject(rollout);
   const query = bench.name;
   return (
     <ActionDialog<unknown>
-      title={visible(`${t.actions[control]} · ${query.name}`)}
+      title={visible(`${t.actions[control]} · ${subject}`)}
       namespace={query.namespace}
       calls={[
         control === 'dismiss'
           ? call('DELETE', 'rollout', { query })
-          : call('PUT', 'rollout', { query, body: { id, action: control } }),
+          : call('PUT', 'rollout', { query, body: { id: rollout.id, action: control } }),
       ]}
       shown={shown}
       confirm={t.actions[control]}
@@ -113,6 +138,7 @@ function ControlDialog({ control, bench, onClose, ...props }: DialogProps & { co
       onClose={onClose}
     >
       <p>{t.effects[control]}</p>
+      <ConcernsAll set={rollout} />
     </ActionDialog>
   );
 }
@@ -122,10 +148,11 @@ function Promotion({ bench, onClose, ...props }: DialogProps) {
   const [rollout, shown] = useShownRollout(props.rollout, 'promote');
   const t = useMessages(rolloutMessages);
   const { name } = bench;
-  const rules = useRules([name]);
+  const rules = useRules(filesOf(rollout));
+  const subject = useSubject(rollout);
   return (
     <ActionDialog
-      title={visible(`${t.actions.promote} · ${name.name}`)}
+      title={visible(`${t.actions.promote} · ${subject}`)}
       namespace={name.namespace}
       size="full"
       calls={rules.sendable([call('PUT', 'rollout', { query: name, body: { id: rollout.id, action: 'promote' } })])}
@@ -134,8 +161,8 @@ function Promotion({ bench, onClose, ...props }: DialogProps) {
       onClose={onClose}
     >
       <p>{t.effects.promote}</p>
-      <Reach name={name} concerned={{ formal: true }} />
-      {isGray(rollout) && <Changes bench={bench} rollout={rollout} />}
+      {isSeveral(rollout) ? <ConcernsAll set={rollout} /> : <Reach name={name} concerned={{ formal: true }} />}
+      {isGray(rollout) && <Changes isReview rollout={rollout} />}
       <RuleFields rules={rules} />
     </ActionDialog>
   );
@@ -147,7 +174,7 @@ function Revise({ bench, rollout }: { bench: Workbench; rollout: Rollout }) {
   const [, setParams] = useConfigurationParams();
   const { baseVersion } = rollout;
   const current = bench.configuration ?? NO_RELEASE;
-  const content = useRolloutContent(rollout).data?.content;
+  const content = useRolloutContent(rollout, rollout).data?.content;
   const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
   const { data: own, isLoading } = useRolloutAttributes(rollout);
   const revise = () => {
@@ -174,22 +201,50 @@ function Revise({ bench, rollout }: { bench: Workbench; rollout: Rollout }) {
   );
 }
 
+/** With `isReview`, each file of a set also has its listeners. */
+function Changes({ rollout, isReview }: { rollout: Rollout; isReview?: boolean }) {
+  const words = useMessages(messages);
+  return (
+    <FileList
+      files={filesOf(rollout)}
+      hidden={rollout.hiddenFiles}
+      badges={({ md5 }) => !md5 && <Tag>{words.changes.removed}</Tag>}
+    >
+      {(file) => (
+        <>
+          {isReview && isSeveral(rollout) && (
+            <FileReach name={nameOf(file)} exists={file.baseVersion !== NO_VERSION} removal={!file.md5} />
+          )}
+          <FileChanges rollout={rollout} file={file} />
+        </>
+      )}
+    </FileList>
+  );
+}
+
 /** Compares with the present content, so that a withdrawn one can be repaired. */
-function Changes({ bench: { name, configuration, format }, rollout }: { bench: Workbench; rollout: Rollout }) {
+function FileChanges({ rollout, file }: { rollout: Rollout; file: Schema['RolloutFile'] }) {
   const t = useMessages(rolloutMessages);
   const publishedLabel = usePublishedLabel();
-  const { version, content } = configuration ?? NO_RELEASE;
-  const query = useRolloutContent(rollout);
+  const name = nameOf(file);
+  const [present, query] = [useConfiguration(name), useRolloutContent(rollout, file)];
+  const view = ({ version, content, type }: Release, found: Schema['RolloutContent']) => (
+    <DiffView
+      name={name}
+      format={type ?? formatOf(name.name) ?? 'text'}
+      before={{ label: publishedLabel(version), content }}
+      after={{ label: t.newContent, content: found.content }}
+    />
+  );
   return (
-    <Loaded query={query}>
-      {(found) => (
-        <DiffView
-          name={name}
-          format={format}
-          before={{ label: publishedLabel(version), content }}
-          after={{ label: t.newContent, content: found.content }}
-        />
-      )}
+    <Loaded query={present}>
+      {(configuration) => <Loaded query={query}>{(found) => view(configuration ?? NO_RELEASE, found)}</Loaded>}
     </Loaded>
   );
+}
+
+/** What a dialog calls the rollout: its file, or their number. */
+function useSubject(rollout: Rollout): string {
+  const t = useMessages(changeMessages);
+  return isSeveral(rollout) ? t.count(fileCount(rollout)) : rollout.name;
 }

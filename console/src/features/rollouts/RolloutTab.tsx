@@ -3,6 +3,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { Footprints } from 'lucide-react';
 import { call, type Schema, send } from '@/api/client';
+import { FileNames } from '@/features/changes/FileList';
+import { changeMessages } from '@/features/changes/messages';
 import { NO_VERSION } from '@/features/configuration/data';
 import { messages } from '@/features/configuration/messages';
 import type { Workbench } from '@/features/configuration/use-workbench';
@@ -48,6 +50,7 @@ export function RolloutTab({ bench }: { bench: Workbench }) {
 function LiveView({ bench, listed }: { bench: Workbench; listed: Rollout }) {
   const t = useMessages(rolloutMessages);
   const { anonymous } = useMessages(messages);
+  const { together } = useMessages(changeMessages);
   const query = useQuery({
     queryKey: ['rollout', bench.name, listed.id],
     queryFn: ({ signal }) => send(call('GET', 'rollout', { query: bench.name }), signal),
@@ -74,6 +77,7 @@ function LiveView({ bench, listed }: { bench: Workbench; listed: Rollout }) {
             </div>
             <Controls bench={bench} rollout={rollout} />
           </div>
+          <FileNames set={rollout} lead={together} tab="text" />
           <Banner tone={toneOf(rollout)}>
             {rollout.finding && (
               <p>

@@ -4,9 +4,10 @@ import { useQuery } from '@tanstack/react-query';
 import { CirclePause, Footprints } from 'lucide-react';
 import { call, type Schema, send } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
+import { fileIn } from '@/features/changes/files';
 import { useMessages } from '@/i18n/messages';
 import { StateBadge, type Tone } from '@/ui/Badge';
-import { nameKey, nameOf } from '@/ui/links';
+import { nameOf } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { rolloutMessages } from './messages';
 
@@ -29,8 +30,15 @@ export const isGray = (rollout: Rollout | undefined) => rollout?.state === 'runn
 
 export const isActive = (rollout: Rollout) => isGray(rollout) || rollout.state === 'watching';
 
+/** The last one of a configuration. The list names a set after its first file; the result is about `name`. */
+export function rolloutOf(name: Schema['Name'], all: Rollout[] | undefined): Rollout | undefined {
+  const rollout = all?.find((each) => fileIn(each, name));
+  const file = rollout && fileIn(rollout, name);
+  return file && { ...rollout, ...nameOf(file), baseVersion: file.baseVersion, md5: file.md5 ?? '' };
+}
+
 export function openRolloutOf(name: Schema['Name'], all: Rollout[] | undefined): Rollout | undefined {
-  return all?.find((each) => isGray(each) && nameKey(each) === nameKey(name));
+  return rolloutOf(name, all?.filter(isGray));
 }
 
 export function useRollouts(namespace?: string) {
@@ -43,11 +51,12 @@ export function useRollouts(namespace?: string) {
   });
 }
 
-export function useRolloutContent(rollout: Rollout) {
-  const query = nameOf(rollout);
+/** Of one file. That of a removal is empty. */
+export function useRolloutContent({ id }: Rollout, file: Schema['RolloutFile']) {
+  const query = nameOf(file);
   return useQuery({
-    queryKey: ['rollout/content', query, rollout.id],
-    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query }), signal),
+    queryKey: ['rollout/content', query, id],
+    queryFn: ({ signal }) => (file.md5 ? send(call('GET', 'rollout/content', { query }), signal) : { id, content: '' }),
     staleTime: 'static',
   });
 }

@@ -7,11 +7,11 @@ import { ChangedKeys } from '@/features/configuration/keys/ChangedKeys';
 import { messages } from '@/features/configuration/messages';
 import { RollbackReview } from '@/features/configuration/review/RollbackReview';
 import { whyMessages } from '@/features/instances/why-messages';
-import { useRollouts } from '@/features/rollouts/rollout';
+import { rolloutOf, useRollouts } from '@/features/rollouts/rollout';
 import { language, useMessages } from '@/i18n/messages';
 import { formatDuration } from '@/i18n/time';
 import { Button } from '@/ui/Button';
-import { nameKey, nameOf, PlaceTag } from '@/ui/links';
+import { nameOf, PlaceTag } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { Time } from '@/ui/Time';
@@ -31,7 +31,7 @@ export function SuspectedChange({ change, instances, seconds, others, isCut }: S
   const previous = own && versions.slice(versions.indexOf(own)).find(({ md5 }) => md5 !== own.md5);
   const after = useVersion(name, own?.version ?? NO_VERSION).data;
   const before = useVersion(name, previous?.md5 ? previous.version : NO_VERSION).data;
-  const hasRollout = useRollouts(name.namespace).data?.some((each) => nameKey(each) === nameKey(name));
+  const hasRollout = Boolean(rolloutOf(name, useRollouts(name.namespace).data));
   const isGrayNow = current?.gray.some(({ version }) => version === change.version);
   const search = change.gray
     ? { tab: hasRollout && !isGrayNow ? 'rollout' : 'gray' }

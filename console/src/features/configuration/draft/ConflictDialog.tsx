@@ -20,13 +20,15 @@ interface Props {
   namespace: string;
   outcome: MergeOutcome;
   attributes: AttributeConflict[];
+  /** For a merge that is not of a draft with the work of another author. */
+  wording?: Pick<typeof messages.en, 'conflictsText' | 'sides' | 'resolutions' | 'backToEditor'>;
   /** The last choice also counts for all further conflicts. */
   onResolved: (choices: Choice[], ofAttributes: AttributeChoices) => void;
   onClose: () => void;
 }
 
-export function ConflictDialog({ namespace, outcome, attributes, onResolved, onClose }: Props) {
-  const t = useMessages(messages);
+export function ConflictDialog({ namespace, outcome, attributes, wording, onResolved, onClose }: Props) {
+  const t = { ...useMessages(messages), ...wording };
   const reason = useLineReason(outcome.obstacle);
   const shown = outcome.conflicts.slice(0, MOST_SHOWN);
   const further = outcome.conflictCount - shown.length;
@@ -93,14 +95,14 @@ export function ConflictDialog({ namespace, outcome, attributes, onResolved, onC
               <KeyLabel label={conflict.label} />
             </>,
           )}
-          <Sides conflict={conflict} choice={choices[index]} empty={t.noLines} />
+          <Sides conflict={conflict} choice={choices[index]} labels={t.sides} empty={t.noLines} />
         </div>
       ))}
       {further > 0 && choice(shown.length, ['theirs', 'mine'], t.furtherConflicts(further))}
       {attributes.map((conflict, at) => (
         <div key={conflict.key} className="section">
           {choice(count + at, ['theirs', 'mine'], t[conflict.key === 'type' ? 'format' : conflict.key])}
-          <Sides conflict={conflict} choice={choices[count + at]} empty={t.empty} />
+          <Sides conflict={conflict} choice={choices[count + at]} labels={t.sides} empty={t.empty} />
         </div>
       ))}
     </Dialog>
@@ -110,16 +112,16 @@ export function ConflictDialog({ namespace, outcome, attributes, onResolved, onC
 interface SidesProps {
   conflict: Record<'base' | 'theirs' | 'mine', string | null | undefined>;
   choice: Choice | undefined;
+  labels: typeof messages.en.sides;
   empty: string;
 }
 
-function Sides({ conflict, choice, empty }: SidesProps) {
-  const t = useMessages(messages);
+function Sides({ conflict, choice, labels, empty }: SidesProps) {
   return (
     <dl className="conflict">
       {(['base', 'theirs', 'mine'] as const).map((side) => (
         <div key={side} data-kept={side !== 'base' && [side, 'both'].includes(choice ?? '')}>
-          <dt>{t.sides[side]}</dt>
+          <dt>{labels[side]}</dt>
           <dd>
             {conflict[side] ? (
               <SafeText mono multiline limit={5_000}>

@@ -1,10 +1,10 @@
 // Names the rollout that a change ends, or must wait for.
 
+import { ConcernsAll } from '@/features/changes/FileList';
 import { rolloutMessages } from '@/features/rollouts/messages';
-import { isGray, type Rollout, useRolloutContent, useRollouts } from '@/features/rollouts/rollout';
+import { openRolloutOf, type Rollout, useRolloutContent, useRollouts } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { shorten } from '@/text/visible';
-import { nameKey } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import type { Name } from '../data';
@@ -28,7 +28,6 @@ export function RolloutNotice({ name, concerned, after }: Props) {
   const { anonymous } = useMessages(messages);
   const names = [name].flat();
   const { data, error } = useRollouts(names[0]?.namespace);
-  const wanted = new Set(names.map(nameKey));
   const fate = fateOfRollout(concerned);
   const notice = (rollout: Rollout) => {
     const { id, author, step, steps, heldBack, chosen } = rollout;
@@ -42,17 +41,19 @@ export function RolloutNotice({ name, concerned, after }: Props) {
             {t.havingIt(chosen)} {after?.content && <ChangesThere rollout={rollout} after={after} />}
           </>
         )}
+        <ConcernsAll set={rollout} />
       </Banner>
     );
   };
   if (!data && error) return <Banner tone="warning">{t.unknown}</Banner>;
-  return data?.filter((each) => isGray(each) && wanted.has(nameKey(each))).map(notice);
+  const open = names.flatMap((each) => openRolloutOf(each, data) ?? []);
+  return open.filter(({ id }, index) => open.findIndex((other) => other.id === id) === index).map(notice);
 }
 
 /** The diff of a review begins at the published content, so it does not show these. */
 function ChangesThere({ rollout, after }: { rollout: Rollout; after: Content }) {
   const [t, words] = [useMessages(rolloutMessages), useMessages(keyMessages)];
-  const before = useRolloutContent(rollout).data;
+  const before = useRolloutContent(rollout, rollout).data;
   const { changes } = useChangedKeys(rollout, before && { ...after, content: before.content }, after);
   if (!changes?.keyCount) return null;
   const value = (text: string | null | undefined) => shorten(text ?? words.absent, 40);

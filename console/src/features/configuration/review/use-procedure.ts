@@ -37,7 +37,7 @@ interface Submission<T> {
   onDone: (answer: T | undefined) => void;
 }
 
-type Change = Omit<Schema['RolloutBody'], 'plan'>;
+type Change = Omit<Schema['RolloutBody'], 'plan' | 'items'> & { content: string; baseVersion: string };
 
 export type Procedure = ReturnType<typeof useProcedure>;
 
