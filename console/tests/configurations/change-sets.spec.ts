@@ -327,6 +327,7 @@ test('an import of a zip and a clone open one proposal, also for more files than
   namespace,
 }) => {
   const [dev, prod] = environments(cluster, namespace);
+  await cluster.api('POST', 'namespace', { query: { namespace }, body: {} });
   const names = Array.from({ length: 25 }, (_, index) => `${index}.yaml`);
   await dev.submit(Object.fromEntries(names.map((name) => [name, YAML])));
   await prod.addRule({ review: true });
@@ -339,8 +340,6 @@ test('an import of a zip and a clone open one proposal, also for more files than
   await expect.poll(sizes).toEqual([2]);
 
   await user.open({ path: `/configurations?namespace=${dev.namespace}` });
-  await cluster.api('POST', 'namespace', { query: { namespace }, body: {} });
-  await page.reload();
   await page.getByRole('checkbox', { name: 'Select all' }).check();
   await button(page, 'Clone').click();
   await dialog(page).getByLabel('To namespace').selectOption(namespace);
