@@ -55,6 +55,8 @@ const OF_ADMINISTRATORS: Mistake[] = [
   ['PUT configuration?name=a.yaml', { ...NEW, tags: [...'abcdef'] }, '标签：最多 5 项'],
   ['PUT configuration?name=orders.yaml', NEW, `${PUBLISHED} 已被他人发布了新版本`],
   ['PUT configuration?name=cipher-a', NEW, '该配置已加密，只有持有密钥的客户端才能发布内容'],
+  ['POST changes', { items: [{ ...NEW, name: 'a.yaml' }, { ...NEW, name: ORDERS }] }, `未做任何变更：${PUBLISHED} 已被他人修改`],
+  ['POST changes', { items: [{ ...NEW, name: 'a.yaml' }, { ...NEW, name: 'b.yaml', content: ' ' }] }, 'b.yaml：内容：不能为空'],
   ['POST configurations/import', NEW, '该文件不是 zip 文件，或已不完整'],
   ['DELETE proposal?name=orders.yaml&id=1', undefined, '该变更申请已关闭或已被替换，详情见配置的事件'],
   ['GET configuration?name=typo', undefined, '配置 public/DEFAULT_GROUP/typo 不存在'],

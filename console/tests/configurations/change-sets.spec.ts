@@ -370,7 +370,7 @@ test('the history saves all changes since a time, and hostile texts of a set sta
   await expectOnlyText(page, 'note');
   await user.open({ path: `${CHANGES}&namespace=${dev.namespace}` });
   await button(page, 'Save for another environment').click();
-  await dialog(page).getByLabel('All changes from').fill('2020-01-01T00:00');
+  await dialog(page).getByLabel('All changes since').fill('2020-01-01T00:00');
   const saved = await downloaded(page, () => button(dialog(page), 'Save').click());
 
   await user.open({ path: '/configurations' });

@@ -24,7 +24,7 @@ export const changeMessages = defineMessages({
     approver: 'Approver',
     approvedBy: (name: string) => `approved by ${name}`,
     filesAndKeys: 'Files and changed keys',
-    since: 'From',
+    since: 'Since',
     until: 'Until',
     begins: 'The kept history begins at',
     none: 'No changes yet',
@@ -39,7 +39,7 @@ export const changeMessages = defineMessages({
     undone: (id: string) => `Taken back as change ${id}`,
     undoneAlready: 'All files have their former state already',
     save: 'Save for another environment',
-    saveSince: 'All changes from',
+    saveSince: 'All changes since',
     saveText:
       'Import the file in another namespace or cluster. It has whole contents, so keep it as you keep those. Secrets stay references.',
 
@@ -109,7 +109,7 @@ export const changeMessages = defineMessages({
     author: '修改人',
     approver: '审批人',
     approvedBy: (name) => `由 ${name} 批准`,
-    filesAndKeys: '文件和变更的配置项',
+    filesAndKeys: '文件和变更的键',
     since: '从',
     until: '到',
     begins: '保留的历史始于',
@@ -132,7 +132,7 @@ export const changeMessages = defineMessages({
     source: (namespace, cluster) => `保存自集群 ${cluster} 的 ${namespace}。`,
     takeOverText: '只合并其中改动的部分，所有文件要么全部生效，要么都不生效。',
     rename: '替换 Data ID 的结尾',
-    addedKeys: '新增的配置项',
+    addedKeys: '新增的键',
     addedKeysText: '合并无法判断新值是否适用于此处，请逐项核对。',
     sourceSpecific: (source) => `含有 ${source}，可能只适用于来源环境`,
     states: {
