@@ -14,11 +14,11 @@ import {
   changedKeys,
   dialog,
   downloaded,
-  editor,
   listenAt,
   newReader,
   ORDERS,
   ORDERS_PATH,
+  retype,
   tab,
   YAML,
 } from './support';
@@ -188,14 +188,14 @@ test('an import warns of values of the source, and lets a person resolve, edit, 
     await expect(button(fileOf(page, name), 'Resolve')).toBeHidden();
   }
   await button(fileOf(page, 'pay-prod.yaml'), 'Edit').click();
-  await editor(page).fill('ttl: 1\ncallback: pay.shop');
+  await retype(user, 2, 'callback: pay.shop');
   await button(dialog(page), 'Keep this content').click();
   await expect(added).toHaveText('pay-prod.yamlcallbackpay.shop');
   await fileOf(page, 'own.yaml').getByLabel('Leave out').check();
   await button(dialog(page), 'Publish 3 files').click();
   await prod.expectContents({
     'host.yaml': 'redis: b\r\nttl: 2\r\n',
-    'pay-prod.yaml': 'ttl: 1\ncallback: pay.shop',
+    'pay-prod.yaml': 'ttl: 1\ncallback: pay.shop\n',
     'own.yaml': 'a: 1\n',
     'both.yaml': 'a: 2\n',
   });
@@ -216,7 +216,7 @@ test('an import and an undo keep what somebody has published meanwhile @long', a
   await user.open({ path: '/configurations' });
   await importFile(user, saved);
   await button(fileOf(page, 'b.yaml'), 'Edit').click();
-  await editor(page).fill('x: 3\ny: 1\n');
+  await retype(user, 1, 'x: 3');
   const checked = page.waitForResponse(
     (it) => it.url().includes('dryRun') && Boolean(it.request().postData()?.includes('x: 3')),
   );
