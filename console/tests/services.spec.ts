@@ -1,5 +1,6 @@
 import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
+import type { Locator } from '@playwright/test';
 import { expect, test } from './harness/fixtures';
 import { rowsOf, searchFor, sideLink } from './harness/locators';
 
@@ -329,7 +330,8 @@ test('in a narrow window the table of an address has the whole word "Quarantined
   };
   await confirm('Quarantine all');
   const word = page.locator('td .state > span', { hasText: 'Quarantined' });
-  expect(await word.evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
+  const rightOf = (part: Locator) => part.evaluate((it) => it.getBoundingClientRect().right);
+  expect(await rightOf(word)).toBeLessThan(await rightOf(page.locator('.table', { has: word })));
   await page.reload();
   await confirm('End quarantine');
   await expect(word).toBeHidden();

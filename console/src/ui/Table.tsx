@@ -23,8 +23,6 @@ export interface Column<Row> {
   cell: (row: Row) => ReactNode;
   /** In pixels. Columns without a width share the rest. */
   width?: number;
-  /** In a narrow window, where the other columns share the rest: for a word that must not be cut. */
-  narrowWidth?: number;
   align?: 'end';
   /** Left out in a narrow window. */
   secondary?: boolean;
@@ -62,7 +60,7 @@ export function Table<Row>(props: TableProps<Row>) {
   const columns = props.columns
     .filter((column) => column !== false)
     .filter((column) => !(narrow && column.secondary))
-    .map((column) => (narrow && !(wrap && column.align) ? { ...column, width: column.narrowWidth } : column));
+    .map((column) => (narrow && !(wrap && column.align) ? { ...column, width: undefined } : column));
   const { sorted, headers, isSorted } = useBrowserSorting(props.rows, columns);
   const { rows, gone, withheld, hold, release } = useHeldRows({ ...props, rows: sorted });
   const scroller = useRef<HTMLDivElement>(null);

@@ -160,7 +160,6 @@ function Registered({ list }: { list: PagedList<Instance> }) {
         {
           header: common.state,
           width: 140,
-          narrowWidth: 140,
           sortBy: (row) => row.state,
           cell: (row) => <InstanceState state={row.state} />,
         },
