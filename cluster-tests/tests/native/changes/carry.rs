@@ -99,7 +99,9 @@ async fn a_saved_change_changes_exactly_its_keys_at_another_cluster() -> Result<
     ann.runs(&take, 0, &["opened proposal"]).await?;
     let editing =
         format!("EDITOR='sed -i s/pay.dev.shop/pay.shop/' rollcall config {take} --edit ruoyi-pay-prod.yml");
-    ann.shell.ok(&editing).await?;
+    ann.shell
+        .shows(&format!("{editing} 2>&1"), &["replaces your proposal"])
+        .await?;
     bob.approves(&prod.proposal().await?, 0, &["4 configurations"])
         .await?;
 

@@ -136,8 +136,13 @@ async fn one_writer_takes_a_reviewed_set_back_and_a_hotfix_stays() -> Result<()>
     };
 
     let undo = format!("undo --change {}", release("v: 2").await?);
-    ann.runs(&format!("{undo} -n public"), 1, &["not in public"])
+    let everywhere = space
+        .node
+        .operator()
+        .add_user(&format!("all-{}", space.id), &[("*", "rw")])
         .await?;
+    let elsewhere = format!("ROLLCALL_TOKEN={everywhere} rollcall config {undo} -n public");
+    ann.shell.fails(&elsewhere, 1, "not in public").await?;
     ann.runs(
         &undo,
         0,
