@@ -35,7 +35,7 @@ export function UndoDialog({ change, onDone, onClose }: Props) {
   const rules = useRules(undone, true);
   const except = files.filter(stays).map(({ group, name }) => ({ group, name }));
   const request = call('POST', 'change/undo', {
-    query: { id: change.id },
+    query: { id: change.id, namespace: change.namespace },
     body: { except, note: note.trim() || undefined },
   });
   const recheck = async (_: boolean, refusal?: ApiError) => {

@@ -1,1 +1,0 @@
-import{I as e,P as t,W as n,j as r,o,x as a}from"./url-state.js";import{Vn as i}from"./libraries.js";var s=i();function c(e){let t=a();return e===`all`?void 0:t}function l({scope:a}){let i=n(e),c=o(),l=t({all:i.allNamespaces},i.thisNamespace);return s.jsx(r,{inline:!0,label:i.namespace,value:a===`all`?a:``,choices:l,onChange:e=>c({scope:e})})}export{c as n,l as t};
