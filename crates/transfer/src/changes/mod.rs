@@ -2,7 +2,7 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | [`file`] | writes and reads the file |
+//! | [`file`](mod@file) | writes and reads the file |
 //! | [`merge`] | what its change of one configuration does to the target |
 
 pub mod file;
