@@ -171,7 +171,7 @@ impl RowKey {
         // Hashing in parts gives the same number, but first sets up 576 bytes of state.
         let mut text = SmallVec::<u8, 256>::new();
         for part in [service, &[0], ip, &[0], &port, cluster] {
-            text.extend(part);
+            text.extend_from_slice_copy(part);
         }
         xxh3_64(&text)
     }

@@ -176,15 +176,17 @@ pub fn check_service_name(text: &str) -> Result<(), Violation> {
     })
 }
 
+fn is_key_part(text: &str) -> bool {
+    text.bytes()
+        .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b':' | b'.'))
+}
+
 /// Checks a group: letters, digits and `-_:.`.
 ///
 /// # Errors
 /// [`Violation`] with the text that clients read.
 pub fn check_group(text: &str) -> Result<(), Violation> {
-    check("group", text, MAX_GROUP, |t| {
-        t.bytes()
-            .all(|b| b.is_ascii_alphanumeric() || b"-_:.".contains(&b))
-    })
+    check("group", text, MAX_GROUP, is_key_part)
 }
 
 /// Checks the data id of a configuration: letters, digits and `-_:.`.
@@ -192,10 +194,7 @@ pub fn check_group(text: &str) -> Result<(), Violation> {
 /// # Errors
 /// [`Violation`] with the text that clients read.
 pub fn check_data_id(text: &str) -> Result<(), Violation> {
-    check("dataId", text, MAX_DATA_ID, |t| {
-        t.bytes()
-            .all(|b| b.is_ascii_alphanumeric() || b"-_:.".contains(&b))
-    })
+    check("dataId", text, MAX_DATA_ID, is_key_part)
 }
 
 /// Checks a comma-separated list of cluster names: letters, digits, `-` and `_`.
@@ -237,7 +236,7 @@ pub fn check_address(text: &str) -> Result<(), Violation> {
     let in_brackets = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
     let may_be = match in_brackets {
         Some(ip) => is_ipv6(ip),
-        None => text.is_empty() || is_ipv6(text) || may_be_host(text),
+        None => text.parse::<Ipv4Addr>().is_ok() || text.is_empty() || is_ipv6(text) || may_be_host(text),
     };
     match may_be {
         true => Ok(()),
@@ -250,8 +249,7 @@ fn is_ipv6(text: &str) -> bool {
     ip.parse::<Ipv6Addr>().is_ok() && !zone.is_empty()
 }
 
-/// Accepts all host names in use, also with `_` or with letters of any language. If the last part of a name is a number,
-/// the name is an IPv4 address.
+/// Accepts all host names in use, also with `_` or with letters of any language. The last part of a name is no number.
 fn may_be_host(text: &str) -> bool {
     let name = text.strip_suffix('.').unwrap_or(text);
     let is_part = |part: &str| {
@@ -261,7 +259,7 @@ fn may_be_host(text: &str) -> bool {
     let ends_in_number = name
         .rsplit_once('.')
         .is_some_and(|(_, last)| last.bytes().all(|byte| byte.is_ascii_digit()));
-    name.split('.').all(is_part) && (!ends_in_number || text.parse::<Ipv4Addr>().is_ok())
+    name.split('.').all(is_part) && !ends_in_number
 }
 
 /// The start of a text that a client says about itself, at most [`MAX_CLIENT_NAME`] bytes.
