@@ -409,6 +409,16 @@ async fn a_viewer_lists_the_changes_of_twenty_days_ago_with_approvers_and_keys()
             .contains("c.yml")
     );
     assert_eq!(viewer.api.all(&space.path("changes?limit=1")).await?.len(), 3);
+    for number in 0..20 {
+        space.publish(&[("today.yml", &format!("w: {number}"))]).await?;
+    }
+    assert!(
+        !viewer
+            .runs("history", 0, &["the newest 20"])
+            .await?
+            .contains("c.yml")
+    );
+    viewer.runs("history --since 21d", 0, &["c.yml"]).await?;
     viewer
         .runs("diff --since 40d --save old.json", 1, &["does not reach back"])
         .await

@@ -375,7 +375,7 @@ pub(crate) struct History {
     /// without a data id: before this time
     #[arg(long, value_name = "time", value_parser = past, conflicts_with = "data_id")]
     pub until: Option<Time>,
-    /// without a data id: only the newest changes
+    /// without a data id: the newest changes [default: 20; all with --since]
     #[arg(long, value_name = "number", value_parser = limit(), conflicts_with = "data_id")]
     pub limit: Option<usize>,
 }

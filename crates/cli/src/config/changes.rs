@@ -24,6 +24,9 @@ use crate::naming::selection::short_name;
 use crate::output::times::exact;
 use crate::output::{Output, STANDARD_OUTPUT, counted, note};
 
+/// The number of changes in a history without a time. A node parses two contents for the keys of each file.
+const USUAL_CHANGES: usize = 20;
+
 /// `config history` without a data id.
 pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Outcome, CommandError> {
     let query = ChangesQuery {
@@ -32,7 +35,8 @@ pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Ou
         until: arguments.until,
         paging: Paging::default(),
     };
-    let (mut begins, limit) = (None, arguments.limit.unwrap_or(usize::MAX));
+    let usual = arguments.since.map_or(USUAL_CHANGES, |_| usize::MAX);
+    let (mut begins, limit) = (None, arguments.limit.unwrap_or(usual));
     let listing = call
         .connection
         .list_with::<ListChanges, Change>(&query, limit, |page| {
@@ -47,6 +51,11 @@ pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Ou
     if page.items.is_empty() {
         call.check_namespace(Some(&query.namespace)).await?;
         note(format_args!("no changes in namespace {}", query.namespace));
+    }
+    if page.next.is_some() && arguments.limit.is_none() {
+        note(format_args!(
+            "these are the newest {USUAL_CHANGES} changes; --since or --limit shows more"
+        ));
     }
     if let Some(begins) =
         begins.filter(|begins| page.next.is_none() && query.since.is_none_or(|since| since < *begins))
