@@ -13,10 +13,10 @@ import { TextField } from './fields';
 import { commonMessages } from './messages';
 import { detailOf, useRisks } from './risks';
 import type { Shown } from './shown';
-import { ActionError } from './states';
+import { ActionError, type ErrorProps } from './states';
 import { toast } from './toast';
 
-interface Props<T> extends Pick<DialogProps, 'title' | 'namespace' | 'size'> {
+interface Props<T> extends Pick<DialogProps, 'title' | 'namespace' | 'size'>, Pick<ErrorProps, 'explain'> {
   /** Sent one after the other. None while the input is incomplete. */
   calls: ApiCall<T>[];
   confirm: string;
@@ -43,6 +43,7 @@ export function ActionDialog<T>(props: Props<T>) {
     typedCount = 0,
     verify,
     shown,
+    explain,
     done,
     onDone,
     onClose,
@@ -79,7 +80,7 @@ export function ActionDialog<T>(props: Props<T>) {
       {shown?.question}
       {children}
       {typedCount > 1 && <TextField label={t.typeCount(typedCount)} value={typed} onChange={setTyped} />}
-      <ActionError error={action.error} />
+      <ActionError error={action.error} explain={explain} />
       {risks.field}
       {action.completed > 0 && action.completed < action.total && <p>{t.partlyDone(action.completed, action.total)}</p>}
     </Dialog>

@@ -59,13 +59,15 @@ export function NoMatch({ onReset, children }: { onReset: () => void; children?:
   );
 }
 
-interface ErrorProps {
+export interface ErrorProps {
   error: Error | null | undefined;
+  /** The words of the page for a refusal, in place of those of the node. */
+  explain?: (refusal: ApiError) => string | undefined;
   onRetry?: () => void;
   offersSignIn?: boolean;
 }
 
-export function ErrorNotice({ error, onRetry, offersSignIn = true }: ErrorProps) {
+export function ErrorNotice({ error, explain, onRetry, offersSignIn = true }: ErrorProps) {
   const t = useMessages(commonMessages);
   const errorText = useErrorText();
   if (!error) return null;
@@ -83,7 +85,7 @@ export function ErrorNotice({ error, onRetry, offersSignIn = true }: ErrorProps)
   );
   return (
     <Banner tone="bad" action={signIn || retry}>
-      <SafeText multiline>{errorText(error)}</SafeText>
+      <SafeText multiline>{(failure && explain?.(failure)) ?? errorText(error)}</SafeText>
       {failure?.code === 'originNotAllowed' && (
         <Snippet title={t.allowOrigin}>{`allowed_origins = ["${location.origin}"]`}</Snippet>
       )}
@@ -95,11 +97,11 @@ export function ErrorNotice({ error, onRetry, offersSignIn = true }: ErrorProps)
 export const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' });
 
 /** The failure of what the user has just sent. It scrolls into view, or the button would seem dead. */
-export function ActionError({ error }: Pick<ErrorProps, 'error'>) {
+export function ActionError({ error, explain }: Pick<ErrorProps, 'error' | 'explain'>) {
   return (
     error && (
       <div ref={reveal} className="action-error">
-        <ErrorNotice error={error} />
+        <ErrorNotice error={error} explain={explain} />
       </div>
     )
   );

@@ -128,7 +128,7 @@ test('a release of eight files goes from dev to another namespace, gets one appr
   await page.goto('about:blank');
   await user.open();
   const proposals = page.getByRole('region', { name: 'Open proposals' });
-  await user.click(proposals.getByRole('link', { name: new RegExp(`and 7 more files.*${namespace}`) }));
+  await user.click(proposals.getByRole('link', { name: new RegExp(`and 7 more files have a proposal.*${namespace}`) }));
   await expect(filesIn(page)).toHaveCount(8);
   await expect(changedKeys(fileOf(page, 'f.yaml'))).toHaveText(['timeout5→9']);
   await expect(addedLines(fileOf(page, 'f.yaml'))).toHaveText(['timeout: 9']);
@@ -169,7 +169,7 @@ test('an import warns of values of the source, and lets a person resolve, edit, 
   user.expectStatus(400);
   await user.open({ path: '/configurations' });
   await importFile(user, Buffer.from(saved.toString().replace('ttl: 2', 'ttl: 3')));
-  await expect(dialog(page).getByRole('alert')).toContainText(/edited|damaged/);
+  await expect(dialog(page).getByRole('alert')).toContainText('or is no saved change. Save the change again.');
   const buffer = Buffer.from(`\ufeff${saved}`, 'utf16le');
   await page.locator('input[type=file]').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
   await expect(fileOf(page, 'pay-dev.yaml')).toContainText('It does not exist here');
@@ -243,6 +243,144 @@ test('an import and an undo keep what somebody has published meanwhile @long', a
   await user.checkAccessibility();
   await button(dialog(page), 'Undo the other 2 files').click();
   await prod.expectContents({ 'a.yaml': 'x: 1\ny: 7\n', 'b.yaml': 'x: 9\n', 'c.yaml': 'x: 1\ny: 1\n' });
+});
+
+test('the editor of an import settles no conflict with a value of the target @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  const [dev, prod] = environments(cluster, namespace);
+  await dev.submit({ 'own.yaml': 'timeout: 5\n', 'pay.yaml': 'x: 1\ny: 1\n' });
+  await prod.submit({ 'own.yaml': 'timeout: 30\n', 'pay.yaml': 'x: 1\ny: 1\n' });
+  const saved = await dev.saved({ 'own.yaml': 'timeout: 9\n', 'pay.yaml': 'x: 2\ny: 1\n' });
+  const [own, pay] = [fileOf(page, 'own.yaml'), fileOf(page, 'pay.yaml')];
+  user.expectStatus(409);
+  await user.open({ path: '/configurations' });
+  await importFile(user, saved);
+  await expect(button(own, 'Resolve')).toBeVisible();
+  await expect(button(own, 'Edit')).toBeHidden();
+  await button(own, 'Resolve').click();
+  await dialog(page).getByRole('radio', { name: 'Keep this value' }).check();
+  await button(dialog(page), 'Merge').click();
+  await expect(button(own, 'Edit')).toBeVisible();
+
+  await button(pay, 'Edit').click();
+  await retype(user, 1, 'x: 3');
+  const checked = page.waitForResponse(
+    (it) => it.url().includes('dryRun') && Boolean(it.request().postData()?.includes('x: 3')),
+  );
+  await button(dialog(page), 'Keep this content').click();
+  await checked;
+  await prod.publish('x: 1\ny: 7\n', 'pay.yaml');
+  await button(dialog(page), 'Publish 1 file').click();
+  await expect(button(pay, 'Resolve')).toBeVisible();
+  await expect(button(pay, 'Edit')).toBeHidden();
+  await button(pay, 'Resolve').click();
+  await button(pay, 'Edit').click();
+  await button(dialog(page), 'Keep this content').click();
+  await button(dialog(page), 'Publish 1 file').click();
+  await prod.expectContents({ 'own.yaml': 'timeout: 30\n', 'pay.yaml': 'x: 3\ny: 7\n' });
+});
+
+test('the undo of one file of a set leads to the undo of all @long', async ({ user, page, cluster, namespace }) => {
+  const [, prod] = environments(cluster, namespace);
+  await prod.submit({ [ORDERS]: YAML, 'pay.yaml': YAML });
+  const id = await prod.submit({ [ORDERS]: CHANGED, 'pay.yaml': CHANGED });
+  await prod.addRule({ review: true });
+  await user.open({ path: '/configuration?name=pay.yaml&tab=versions' });
+  await button(page, 'Undo').click();
+  await expect(dialog(page)).toContainText('belongs to a change of 2 files');
+  await user.checkAccessibility();
+  await page.getByRole('link', { name: `Undo all in change ${id}` }).click();
+  await button(dialog(page), 'Undo all').click();
+  await expect(dialog(page)).toContainText('An undo passes it at once');
+  await button(dialog(page), 'Undo all').click();
+  await prod.expectContents({ [ORDERS]: YAML, 'pay.yaml': YAML });
+
+  user.expectStatus(403);
+  await expect(rowsOf(page, 'Changes')).toHaveCount(3);
+  await rowsOf(page, 'Changes').first().getByRole('link').click();
+  await button(dialog(page), 'Undo all').click();
+  await button(page.getByRole('dialog', { name: /^Undo change/ }), 'Undo all').click();
+  await expect(dialog(page).getByRole('alert')).toContainText('does not let this undo pass. Untick the files');
+});
+
+test('an import names the proposals that it meets, and the edits that it would drop @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  const [dev, prod] = environments(cluster, namespace);
+  const all = (content: string) => ({ 'a.yaml': content, 'b.yaml': content });
+  for (const each of [dev, prod]) await each.submit(all('x: 1\n'));
+  const saved = await dev.saved(all('x: 2\n'));
+  await prod.addRule({ review: true });
+  const id = await prod.submit({ 'a.yaml': 'x: 2\n', 'b.yaml': 'x: 3\n' }, {}, 'proposal');
+  const link = page.getByRole('link', { name: `Proposal ${id}` });
+  await user.open({ path: '/configurations' });
+  await importFile(user, saved);
+  const notice = dialog(page).getByRole('status').filter({ has: link });
+  await expect(notice).toContainText('Edits made there are not carried over.');
+  await expect(notice.locator('.file-names')).toHaveText('These files would differ from that proposal: b.yaml');
+  await expect(link).toHaveAttribute('href', new RegExp(`proposal=(%22)?${id}`));
+  await user.checkAccessibility();
+
+  await page.goto('about:blank');
+  await user.open({ token: await newReader(cluster, namespace), path: '/configurations' });
+  await importFile(user, saved);
+  await expect(notice).toContainText('An open proposal by nacos also changes: a.yaml, b.yaml');
+  await prod.rejectAll();
+});
+
+test('an import asks before Escape discards its edits @long', async ({ user, page, cluster, namespace }) => {
+  const [dev, prod] = environments(cluster, namespace);
+  for (const each of [dev, prod]) await each.submit({ 'a.yaml': 'x: 1\n' });
+  const saved = await dev.saved({ 'a.yaml': 'x: 2\n' });
+  const question = page.getByRole('dialog', { name: 'Discard your edits?' });
+  const escapeAndStay = async () => {
+    await button(dialog(page), 'Cancel').press('Escape');
+    await button(question, 'Keep editing').click();
+    await expect(question).toBeHidden();
+  };
+  await user.open({ path: '/configurations' });
+  await importFile(user, saved);
+  await button(dialog(page), 'Edit').click();
+  await retype(user, 1, 'x: 3');
+  await escapeAndStay();
+  await button(dialog(page), 'Keep this content').click();
+  await escapeAndStay();
+  await expect(addedLines(dialog(page))).toHaveText(['x: 3']);
+  await button(dialog(page), 'Cancel').press('Escape');
+  await button(question, 'Discard').click();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+});
+
+test('an import points to a wrong file name, a wrong namespace, and a changed value of the source @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  const [dev, prod] = environments(cluster, namespace);
+  await dev.submit({ 'a.yaml': 'host: a\n', 'b.yaml': 'x: 1\n', 'c.yaml': 'x: 1\n' });
+  await prod.submit({ 'a.yaml': 'host: a\n' });
+  const buffer = await dev.saved({
+    'a.yaml': `host: a.${dev.namespace}.shop\n`,
+    'b.yaml': 'x: 2\n',
+    'c.yaml': 'x: 2\n',
+  });
+  user.expectStatus(400);
+  user.expectStatus(404);
+  await user.open({ path: '/configurations' });
+  await importFile(user, buffer, 'release.txt');
+  await expect(dialog(page).getByRole('alert')).toContainText('must end in .json');
+  await page.locator('input[type=file]').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
+  await expect(dialog(page)).toContainText(`Most of the changed files do not exist in ${namespace}.`);
+  await expect(page.getByRole('table', { name: 'Changed keys that name the source' })).toContainText('a.yamlhost');
+  await expect(page.getByRole('table', { name: 'Added keys' })).not.toContainText('host');
 });
 
 test('a hotfix outdates a proposed set, a second import replaces it, and a reader of one file sees only that @long', async ({

@@ -58,6 +58,16 @@ function Entry<File extends Name>({ file, opensAtFirst, badges, notices, childre
   );
 }
 
+export function Names({ files, tab }: { files: Name[]; tab?: string }) {
+  const t = useMessages(changeMessages);
+  return files.map((file, index) => (
+    <Fragment key={nameKey(file)}>
+      {index > 0 && t.comma}
+      {tab ? <ConfigurationLink name={file} tab={tab} /> : <QualifiedName name={file} />}
+    </Fragment>
+  ));
+}
+
 /** Names all files of a set of several. With `tab`, each links to that tab of its page. */
 export function FileNames({ set, lead, tab }: { set: FileSet; lead: (count: number) => string; tab?: string }) {
   const t = useMessages(changeMessages);
@@ -65,12 +75,7 @@ export function FileNames({ set, lead, tab }: { set: FileSet; lead: (count: numb
   return (
     <p className="file-names">
       {lead(fileCount(set))}
-      {set.files?.map((file, index) => (
-        <Fragment key={nameKey(file)}>
-          {index > 0 && t.comma}
-          {tab ? <ConfigurationLink name={file} tab={tab} /> : <QualifiedName name={file} />}
-        </Fragment>
-      ))}
+      <Names files={set.files ?? []} tab={tab} />
       {Boolean(set.hiddenFiles) && t.andHidden(set.hiddenFiles ?? 0)}
     </p>
   );

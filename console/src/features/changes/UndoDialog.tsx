@@ -32,7 +32,7 @@ export function UndoDialog({ change, onDone, onClose }: Props) {
   const isOvertaken = ({ namespace, group, name }: Name) => overtaken.includes(`${namespace}/${group}/${name}`);
   const stays = (file: Name) => isOvertaken(file) || unticked.includes(nameKey(file));
   const undone = files.filter((file) => !stays(file));
-  const rules = useRules(undone, true);
+  const rules = useRules(undone);
   const except = files.filter(stays).map(({ group, name }) => ({ group, name }));
   const request = call('POST', 'change/undo', {
     query: { id: change.id, namespace: change.namespace },
@@ -43,6 +43,8 @@ export function UndoDialog({ change, onDone, onClose }: Props) {
     setOvertaken([...overtaken, ...refusal.detail.names]);
     return true;
   };
+  const explain = ({ detail }: ApiError) =>
+    detail && 'rule' in detail ? t.ruleRefuses(detail.rule, undone.length > 1) : undefined;
   const question = overtaken.length > 0 && (
     <Question key={overtaken.length} text={t.changedSince}>
       {files.filter(isOvertaken).map((file) => (
@@ -60,6 +62,7 @@ export function UndoDialog({ change, onDone, onClose }: Props) {
       namespace={change.namespace}
       calls={undone.length > 0 ? rules.sendable([request]) : []}
       shown={{ recheck, question }}
+      explain={explain}
       confirm={files.length === 1 ? t.undo : except.length > 0 ? t.undoSome(undone.length) : t.undoAll}
       onDone={([answer]) => {
         toast(answer?.id ? t.undone(answer.id) : t.undoneAlready);
@@ -88,7 +91,7 @@ export function UndoDialog({ change, onDone, onClose }: Props) {
       </ul>
       {undone.length > 0 && <RolloutNotice name={undone} concerned={{ formal: true }} />}
       <TextField label={words.note} maxLength={1_000} value={note} onChange={setNote} />
-      <RuleFields rules={rules} />
+      <RuleFields mayPass rules={rules} />
     </ActionDialog>
   );
 }

@@ -30,6 +30,11 @@ export const changeMessages = defineMessages({
     none: 'No changes yet',
     undo: 'Undo',
     undoAll: 'Undo all',
+    undoAllIn: (id: string) => `Undo all in change ${id}`,
+    partOfSet: (version: string, count: number) =>
+      `Version ${version} belongs to a change of ${files(count)}. This takes back only this file, and the others stay as they are.`,
+    ruleRefuses: (rule: string, isSet: boolean) =>
+      `Nothing is undone, because the rule for ${rule} does not let this undo pass. ${isSet ? 'Untick the files that it holds back, or propose' : 'Propose'} the former state as a change. In an emergency, an administrator can override the rule.`,
     undoSome: (count: number) => `Undo the other ${files(count)}`,
     undoTitle: (id: string) => `Undo change ${id}`,
     undoText: 'The ticked files get their former state back together, as a new change.',
@@ -47,7 +52,15 @@ export const changeMessages = defineMessages({
     source: (namespace: string, cluster: string) => `Saved from ${namespace} of the cluster ${cluster}.`,
     takeOverText: 'Only what it has changed is taken over, in all files or none.',
     rename: 'Replace the end of data IDs',
-    addedKeys: 'Added keys',
+    refusedFile: 'This file is damaged, was edited after it was saved, or is no saved change. Save the change again.',
+    lacksMost: (namespace: string) =>
+      `Most of the changed files do not exist in ${namespace}. First check that this is the right namespace.`,
+    editsAreLost: 'Edits made there are not carried over.',
+    differing: 'These files would differ from that proposal: ',
+    noneDiffers: 'No file would differ from that proposal.',
+    alsoProposed: (author: string) => `An open proposal by ${author} also changes: `,
+    discardTitle: 'Discard your edits?',
+    keysToCheck: { added: 'Added keys', changed: 'Changed keys that name the source' },
     addedKeysText: 'No merge can know whether a new value fits here, so check each.',
     sourceSpecific: (source: string) => `Names ${source}, so it may fit only there`,
     states: {
@@ -116,6 +129,11 @@ export const changeMessages = defineMessages({
     none: '还没有变更',
     undo: '撤销',
     undoAll: '全部撤销',
+    undoAllIn: (id) => `在变更 ${id} 中全部撤销`,
+    partOfSet: (version, count) =>
+      `版本 ${version} 属于一次包含 ${formatNumber(count)} 个文件的变更。此操作只撤销这一个文件，其余文件保持不变。`,
+    ruleRefuses: (rule, isSet) =>
+      `未撤销任何内容，因为规则 ${rule} 不允许此次撤销。${isSet ? '可取消勾选受其限制的文件，或' : '请'}提交变更申请以恢复原状。紧急情况下，管理员可以跳过规则。`,
     undoSome: (count) => `撤销其余 ${formatNumber(count)} 个文件`,
     undoTitle: (id) => `撤销变更 ${id}`,
     undoText: '勾选的文件将一起恢复原状，并记为一次新的变更。',
@@ -132,7 +150,14 @@ export const changeMessages = defineMessages({
     source: (namespace, cluster) => `保存自集群 ${cluster} 的 ${namespace}。`,
     takeOverText: '只合并其中改动的部分，所有文件要么全部生效，要么都不生效。',
     rename: '替换 Data ID 的结尾',
-    addedKeys: '新增的键',
+    refusedFile: '该文件已损坏、保存后被修改过，或不是保存的变更。请重新保存该变更。',
+    lacksMost: (namespace) => `${namespace} 中没有大部分被修改的文件。请先确认命名空间是否正确。`,
+    editsAreLost: '在该申请中所做的编辑不会保留。',
+    differing: '以下文件的内容将与该申请不同：',
+    noneDiffers: '所有文件的内容都与该申请相同。',
+    alsoProposed: (author) => `${author} 的待审批申请也修改了：`,
+    discardTitle: '放弃你的编辑？',
+    keysToCheck: { added: '新增的键', changed: '值中含有来源环境名称的已修改键' },
     addedKeysText: '合并无法判断新值是否适用于此处，请逐项核对。',
     sourceSpecific: (source) => `含有 ${source}，可能只适用于来源环境`,
     states: {

@@ -111,7 +111,11 @@ export function TransferDialog({ title, verb, onClose, children, ...source }: Pr
         {children}
         <Segmented label={t.policy} choices={choicesOf(t.policies)} value={policy} onChange={setPolicy} />
       </div>
-      <ErrorNotice error={preview.error} onRetry={preview.retry} />
+      <ErrorNotice
+        error={preview.error}
+        explain={({ detail }) => (detail?.code === 'noZip' ? t.noZip : undefined)}
+        onRetry={preview.retry}
+      />
       {writes.length > 0 && <RolloutNotice name={writes} concerned={{ formal: true, asProposal }} />}
       {preview.data ? (
         <div aria-busy={preview.pending} className="stack">

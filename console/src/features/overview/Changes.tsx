@@ -45,7 +45,7 @@ export function Changes() {
       <ChangeList title={t.proposals}>
         {proposals.map((proposal) => (
           <Change key={proposal.id} name={proposal} proposal={proposal.id} tone="info" time={proposal.created}>
-            <SafeText limit={200}>{ofProposals.by(proposal.author)}</SafeText>
+            <SafeText limit={200}>{ofProposals.by(proposal.author, fileCount(proposal))}</SafeText>
             {proposal.note && (
               <span className="muted">
                 {' '}

@@ -1,5 +1,6 @@
 // The files of a proposal, each with its differences from the version that its author saw.
 
+import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { hasStatus, type Schema } from '@/api/client';
 import { FileList } from '@/features/changes/FileList';
@@ -23,7 +24,7 @@ import { Facts } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, Loaded } from '@/ui/states';
 import { proposalMessages } from './messages';
-import { type FullProposal, type Proposal, proposedAttributes, useProposalContent } from './proposal';
+import { type FullProposal, type Proposal, proposalContentQuery, proposedAttributes } from './proposal';
 
 type File = Schema['ProposedFile'];
 
@@ -38,7 +39,7 @@ export interface Proposed {
 export function LoadedFile(props: { listed: Proposal; file: File; children: (proposed: Proposed) => ReactNode }) {
   const { listed, file, children } = props;
   const { baseVersion } = file;
-  const query = useProposalContent(listed, file);
+  const query = useQuery(proposalContentQuery(listed, file));
   const current = useConfiguration(nameOf(file), baseVersion !== NO_VERSION && !file.outdated && !listed.closed);
   const isCurrent = current.data?.version === baseVersion;
   const former = useVersion(nameOf(file), isCurrent || current.isLoading ? NO_VERSION : baseVersion);

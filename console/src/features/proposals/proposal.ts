@@ -1,6 +1,6 @@
 // Reading proposals.
 
-import { useQuery } from '@tanstack/react-query';
+import { queryOptions, useQuery } from '@tanstack/react-query';
 import { call, type Schema, send } from '@/api/client';
 import { fetchAll } from '@/api/paged-list';
 import { queryClient } from '@/api/query';
@@ -31,9 +31,9 @@ export function useProposals(name?: Schema['Name'], includeClosed?: true) {
 }
 
 /** It is read once for each digest while it is shown, and so not again after its end, which a cluster may not keep. */
-export function useProposalContent(proposal: Proposal, file: Schema['Name']) {
+export function proposalContentQuery(proposal: Proposal, file: Schema['Name']) {
   const query = { ...nameOf(file), id: proposal.id, includeClosed: true };
-  return useQuery({
+  return queryOptions({
     queryKey: ['proposal', query, proposal.digest],
     queryFn: ({ signal }) => send(call('GET', 'proposal', { query }), signal),
     staleTime: 'static',

@@ -42,6 +42,8 @@ export const ruleMessages = defineMessages({
     override: 'Override in an emergency',
     overrideReason: 'Reason for the override',
     overrideHint: 'It is shown in the audit log and the timeline.',
+    mayRefuse: (patterns: string) =>
+      `The rule for ${patterns} holds here. An undo passes it at once, unless it takes back an undo, or a creation over a day ago.`,
     mayHold: 'A rule may refuse some of these changes.',
   },
   zh: {
@@ -78,6 +80,7 @@ export const ruleMessages = defineMessages({
     override: '紧急跳过规则',
     overrideReason: '跳过规则的原因',
     overrideHint: '将显示在审计日志和时间线中。',
+    mayRefuse: (patterns) => `此处适用规则 ${patterns}。撤销可直接生效，除非撤销的是另一次撤销，或一天之前的新建。`,
     mayHold: '规则可能会拒绝其中部分变更。',
   },
 });

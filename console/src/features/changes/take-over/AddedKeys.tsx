@@ -1,4 +1,5 @@
-// The keys that a saved change adds. They come first, since a new value may fit only the source.
+// The keys that a saved change adds, and the changed ones that name the source. They come first,
+// since a new value may fit only the source.
 import type { Schema } from '@/api/client';
 import { Value } from '@/features/configuration/keys/ChangedKeys';
 import { keyMessages } from '@/features/configuration/keys/messages';
@@ -15,21 +16,32 @@ import type { PlannedFile } from './plan';
 const MOST_SHOWN = 20;
 
 export function AddedKeys({ files, source }: { files: PlannedFile[]; source: string }) {
-  const t = useMessages(changeMessages);
   const hasWarning = ({ merged }: PlannedFile) => Math.sign(merged.sourceSpecific.length);
   const taken = files
     .filter(({ state, content }) => state !== 'leftOut' && content !== null)
     .sort((a, b) => hasWarning(b) - hasWarning(a));
   return (
+    <>
+      <Keys kind="added" files={taken} source={source} />
+      <Keys kind="changed" files={taken.filter(hasWarning)} source={source} />
+    </>
+  );
+}
+
+type Kind = 'added' | 'changed';
+
+function Keys({ kind, files, source }: { kind: Kind; files: PlannedFile[]; source: string }) {
+  const t = useMessages(changeMessages);
+  return (
     <div className="added-keys">
-      <Section title={t.addedKeys}>
-        <p className="muted">{t.addedKeysText}</p>
+      <Section title={t.keysToCheck[kind]}>
+        {kind === 'added' && <p className="muted">{t.addedKeysText}</p>}
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
         <div className="key-box changed-keys" tabIndex={0}>
-          <table className="key-table" aria-label={t.addedKeys}>
+          <table className="key-table" aria-label={t.keysToCheck[kind]}>
             <tbody>
-              {taken.map((file) => (
-                <Rows key={nameKey(file)} file={file} source={source} />
+              {files.map((file) => (
+                <Rows key={nameKey(file)} kind={kind} file={file} source={source} />
               ))}
             </tbody>
           </table>
@@ -39,7 +51,7 @@ export function AddedKeys({ files, source }: { files: PlannedFile[]; source: str
   );
 }
 
-function Rows({ file, source }: { file: PlannedFile; source: string }) {
+function Rows({ kind, file, source }: { kind: Kind; file: PlannedFile; source: string }) {
   const [t, words] = [useMessages(changeMessages), useMessages(keyMessages)];
   const { merged, decision } = file;
   const side = (content: string | null) => ({ content: content ?? '', format: merged.saved.type });
@@ -48,7 +60,7 @@ function Rows({ file, source }: { file: PlannedFile; source: string }) {
   const isWarned = ({ path, after }: Schema['ChangedKey']) =>
     merged.sourceSpecific.includes(path) && merged.keys.some((key) => key.path === path && key.after === after);
   const keys = (decision ? (changes?.keys ?? []) : merged.keys)
-    .filter((key) => key.before === null || isWarned(key))
+    .filter((key) => (kind === 'added' ? key.before === null : key.before !== null && isWarned(key)))
     .sort((a, b) => Number(isWarned(b)) - Number(isWarned(a)));
   const shown = keys.filter((key, index) => index < MOST_SHOWN || isWarned(key));
   return shown.map((key, index) => (

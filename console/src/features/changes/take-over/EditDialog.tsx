@@ -9,6 +9,7 @@ import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { changeMessages } from '../messages';
 import type { PlannedFile } from './plan';
+import { useGuardedClose } from './use-guarded-close';
 
 const CHECK_PAUSE_MS = 400;
 
@@ -24,11 +25,12 @@ export function EditDialog({ file, onDone, onClose }: Props) {
   const [memory] = useState<EditorMemory>({});
   const format = file.merged.saved.type;
   const check = useSyntaxCheck(file, { format, stored: format }, content, CHECK_PAUSE_MS);
+  const guard = useGuardedClose(content !== file.content, onClose);
   const footer = (
     <>
       <SyntaxState check={check} />
       <span className="grow" />
-      <Button onPress={onClose}>{common.cancel}</Button>
+      <Button onPress={guard.close}>{common.cancel}</Button>
       <Button type="submit" variant="primary">
         {t.keep}
       </Button>
@@ -45,7 +47,7 @@ export function EditDialog({ file, onDone, onClose }: Props) {
       size="full"
       footer={footer}
       onSubmit={submit}
-      onClose={onClose}
+      onClose={guard.close}
     >
       <div className="code-frame fill">
         <CodeEditor
@@ -61,6 +63,7 @@ export function EditDialog({ file, onDone, onClose }: Props) {
           onPath={() => undefined}
         />
       </div>
+      {guard.question}
     </Dialog>
   );
 }

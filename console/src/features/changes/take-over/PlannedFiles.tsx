@@ -19,7 +19,7 @@ import { FileList } from '../FileList';
 import { FileReach } from '../FileReach';
 import { changeMessages } from '../messages';
 import { EditDialog } from './EditDialog';
-import { type Conflict, editsOf, newReferences, type PlannedFile } from './plan';
+import { type Conflict, editsOf, isEditable, newReferences, type PlannedFile } from './plan';
 import type { Plan } from './use-plan';
 
 const TONES: Record<PlannedFile['state'], Tone> = {
@@ -81,7 +81,8 @@ function explained(conflict: Conflict, { conflicts, comma }: typeof changeMessag
 
 function Decisions({ file, plan }: { file: PlannedFile; plan: Plan }) {
   const [t, common] = [useMessages(changeMessages), useMessages(commonMessages)];
-  const [isEditing, setEditing] = useState(false);
+  // As it was when the editor opened: a content that arrives later has not been seen.
+  const [editing, setEditing] = useState<PlannedFile>();
   const { state, conflict, content, decision } = file;
   const isTaken = state !== 'leftOut';
   const references = decision ? newReferences(file) : [];
@@ -105,8 +106,8 @@ function Decisions({ file, plan }: { file: PlannedFile; plan: Plan }) {
             {content === null ? t.removeHere : t.createHere}
           </Button>
         )}
-        {isTaken && content !== null && (
-          <Button small icon={Pencil} onPress={() => setEditing(true)}>
+        {isEditable(file) && (
+          <Button small icon={Pencil} onPress={() => setEditing(file)}>
             {common.edit}
           </Button>
         )}
@@ -114,8 +115,12 @@ function Decisions({ file, plan }: { file: PlannedFile; plan: Plan }) {
           <Checkbox label={t.leaveOut} value={!isTaken} onChange={(isOn) => plan.leaveOut(file, isOn)} />
         )}
       </div>
-      {isEditing && (
-        <EditDialog file={file} onDone={(edited) => plan.decide(file, edited)} onClose={() => setEditing(false)} />
+      {editing && (
+        <EditDialog
+          file={editing}
+          onDone={(edited) => plan.decide(editing, edited)}
+          onClose={() => setEditing(undefined)}
+        />
       )}
     </>
   );

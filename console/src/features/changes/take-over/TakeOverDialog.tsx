@@ -8,6 +8,7 @@ import { proposalMessages } from '@/features/proposals/messages';
 import { rolloutMessages } from '@/features/rollouts/messages';
 import { PlanSummary } from '@/features/rollouts/PlanFields';
 import { useMessages } from '@/i18n/messages';
+import { useNamespaceName } from '@/session/namespace';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { TextField } from '@/ui/fields';
 import { Facts } from '@/ui/Page';
@@ -16,7 +17,10 @@ import { Question } from '@/ui/shown';
 import { Banner, ErrorNotice, reveal, Skeleton } from '@/ui/states';
 import { changeMessages } from '../messages';
 import { AddedKeys } from './AddedKeys';
+import { OthersProposals, ReplacedProposal } from './OpenProposals';
 import { PlannedFiles } from './PlannedFiles';
+import { lacksMost } from './plan';
+import { useGuardedClose } from './use-guarded-close';
 import { usePlan } from './use-plan';
 import { useSubmission } from './use-submission';
 
@@ -39,6 +43,8 @@ export function TakeOverDialog({ namespace, file, fileField, onClose }: Props) {
   const { preview, files } = plan;
   const note = ownNote ?? preview.data?.note ?? '';
   const { way, written, first, rules, ...submission } = useSubmission(namespace, files, note.trim() || undefined);
+  const guard = useGuardedClose(plan.hasDecisions || ownNote !== undefined, onClose);
+  const namespaceName = useNamespaceName();
   const recheck = async (isRefused: boolean) => {
     if (!isRefused) return false;
     preview.retry();
@@ -64,14 +70,23 @@ export function TakeOverDialog({ namespace, file, fileField, onClose }: Props) {
       confirm={undecided > 0 ? t.undecided(undecided) : t[way](written.length)}
       done={{ propose: proposals.opened, publish: t.published, rollOut: undefined }[way]}
       onDone={([answer]) => void show(answer?.id ?? undefined)}
-      onClose={onClose}
+      onClose={guard.close}
     >
-      <ErrorNotice error={preview.error} onRetry={preview.retry} />
+      <ErrorNotice
+        error={preview.error}
+        explain={({ field }) => (field === 'file' ? t.refusedFile : undefined)}
+        onRetry={preview.retry}
+      />
       {preview.error && fileField}
       {source && (
         <p className="file-names">
           <SafeText limit={400}>{t.source(sourceName, source.cluster)}</SafeText> {t.takeOverText}
         </p>
+      )}
+      {lacksMost(files) && (
+        <Banner tone="warning">
+          <SafeText limit={400}>{t.lacksMost(namespaceName(namespace))}</SafeText>
+        </Banner>
       )}
       {(rename || files.some(({ present }) => present === null)) && (
         <TextField inline mono label={t.rename} placeholder="-dev.yml=-prod.yml" value={rename} onChange={setRename} />
@@ -86,6 +101,8 @@ export function TakeOverDialog({ namespace, file, fileField, onClose }: Props) {
               concerned={{ formal: true, asProposal: way === 'propose', inSteps: submission.inSteps }}
             />
           )}
+          {submission.replaced && <ReplacedProposal proposal={submission.replaced} files={files} />}
+          <OthersProposals files={files} />
           <AddedKeys files={files} source={sourceName} />
           <PlannedFiles plan={plan} />
           <TextField label={words.note} maxLength={1_000} value={note} onChange={setNote} />
@@ -93,7 +110,6 @@ export function TakeOverDialog({ namespace, file, fileField, onClose }: Props) {
             <Facts facts={[[rollouts.rollout, <PlanSummary key="plan" plan={rules.plan} />]]} />
           )}
           <ProposalField choice={submission.choice} count={1} />
-          {submission.replaces && <p className="muted">{proposals.replaces(submission.replaces)}</p>}
           <RuleFields rules={rules} />
           {submission.error && (
             <div ref={reveal}>
@@ -103,6 +119,7 @@ export function TakeOverDialog({ namespace, file, fileField, onClose }: Props) {
           {submission.risks.field}
         </>
       )}
+      {guard.question}
     </ActionDialog>
   );
 }

@@ -52,6 +52,17 @@ export function editsOf({ conflict, merged: { saved }, decision, present }: Plan
   return { base: base ?? '', mine, theirs: present, type: saved.type };
 }
 
+/** What is kept in the editor settles the conflict, so the editor opens only for those that need it. */
+export function isEditable({ state, content, conflict }: PlannedFile): boolean {
+  return state !== 'leftOut' && content !== null && (!conflict || ['secret', 'unexpected'].includes(conflict.code));
+}
+
+/** Of the files that the source has changed, the target lacks more than half. */
+export function lacksMost(files: PlannedFile[]): boolean {
+  const changed = files.filter(({ merged: { saved } }) => saved.before != null && saved.after != null);
+  return changed.filter(({ present }) => present === null).length > changed.length / 2;
+}
+
 /** The lines, from 1, that name a secret and are not in the target. The same number may stand for another value there. */
 export function newReferences({ content, present }: Pick<PlannedFile, 'content' | 'present'>): number[] {
   const linesOf = (text: string | null) => (text ?? '').split('\n').map((line) => line.trim());

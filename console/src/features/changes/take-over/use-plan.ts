@@ -37,6 +37,7 @@ export function usePlan(namespace: string, file: File, rename: string) {
   return {
     preview,
     files,
+    hasDecisions: Object.keys(decisions).length > 0 || Object.values(leftOut).includes(true),
     decide: (planned: PlannedFile, content: string | null, unexpected?: string[]) =>
       setDecisions((all) => ({ ...all, [nameKey(planned)]: { content, over: planned.present, unexpected } })),
     leaveOut: (name: Name, isOn: boolean) => setLeftOut((all) => ({ ...all, [nameKey(name)]: isOn })),

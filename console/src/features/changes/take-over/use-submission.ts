@@ -48,16 +48,16 @@ export function useSubmission(namespace: string, files: PlannedFile[], note: str
   const inSteps = asks.rollout && rules.override === undefined;
   const way = choice.asProposal ? 'propose' : inSteps ? 'rollOut' : 'publish';
   const open = useProposals();
-  const replaces = choice.asProposal ? earlierProposal(open.data ?? [], files, written)?.id : undefined;
+  const replaced = choice.asProposal ? earlierProposal(open.data ?? [], files, written) : undefined;
   const error = choice.asProposal && isForbidden ? null : dryRun.error;
   const first = written[0] && nameOf(written[0]);
   const requestOf = (query: Name): ApiCall<{ id?: string | null }> =>
     ({
-      propose: call('POST', 'proposal', { query, body: { items, note, replaces } }),
+      propose: call('POST', 'proposal', { query, body: { items, note, replaces: replaced?.id } }),
       rollOut: call('POST', 'rollout', { query, body: { items, note } }),
       publish: call('POST', 'changes', { query: { namespace }, body: { items, note } }),
     })[way];
   const isReady = first && isDecided && !dryRun.pending && !error && !open.isLoading;
   const calls = isReady ? rules.sendable([requestOf(first)]).map(risks.allowing) : [];
-  return { way, inSteps, written, first, calls, error, rules, risks, choice, replaces } as const;
+  return { way, inSteps, written, first, calls, error, rules, risks, choice, replaced } as const;
 }

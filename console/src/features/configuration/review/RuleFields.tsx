@@ -10,7 +10,8 @@ import { Banner } from '@/ui/states';
 import { MOST_PROPOSALS, type ProposalChoice, type Rules } from './use-rules';
 import '../configuration.css';
 
-export function RuleFields({ rules }: { rules: Rules }) {
+/** With `mayPass`, only a node knows whether the rules let the change pass, as for the undo of a set. */
+export function RuleFields({ rules, mayPass }: { rules: Rules; mayPass?: boolean }) {
   const t = useMessages(ruleMessages);
   const { mayAdminister } = useSession();
   const label = usePatternLabel();
@@ -18,6 +19,8 @@ export function RuleFields({ rules }: { rules: Rules }) {
   const holds = asks.review || asks.rollout;
   const isOverridden = override !== undefined;
   const demand = t.demands[asks.review ? (asks.rollout ? 'both' : 'review') : 'rollout'];
+  const named = patterns.map(label).join(', ');
+  const text = mayPass ? t.mayRefuse(named) : t.asks(named, demand);
   return (
     <>
       {(holds || isOverridden || (rules.isPartial && mayAdminister)) && (
@@ -31,8 +34,8 @@ export function RuleFields({ rules }: { rules: Rules }) {
             )
           }
         >
-          <SafeText>{holds ? t.asks(patterns.map(label).join(', '), demand) : t.mayHold}</SafeText>
-          {asks.rollout && rules.enforcesPlan && ` ${t.planIsEnforced}`}
+          <SafeText>{holds ? text : t.mayHold}</SafeText>
+          {!mayPass && asks.rollout && rules.enforcesPlan && ` ${t.planIsEnforced}`}
         </Banner>
       )}
       {isOverridden && (
