@@ -508,7 +508,8 @@ test('the history saves all changes since a time, and hostile texts of a set sta
   await expectOnlyText(page, 'note');
   await user.open({ path: `${CHANGES}&namespace=${dev.namespace}` });
   await button(page, 'Save for another environment').click();
-  await dialog(page).getByLabel('All changes since').fill('2020-01-01T00:00');
+  const yesterday = new Date(Date.now() - 24 * 3_600_000).toISOString().slice(0, 16);
+  await dialog(page).getByLabel('All changes since').fill(yesterday);
   const saved = await downloaded(page, () => button(dialog(page), 'Save').click());
 
   await user.open({ path: '/configurations' });
