@@ -1,1 +1,0 @@
-import{F as e,G as t,L as n,M as r,o,x as a}from"./url-state.js";import{Dn as i}from"./libraries.js";var s=i();function c(e){let t=a();return e===`all`?void 0:t}function l({scope:a}){let i=t(n),c=o(),l=e({all:i.allNamespaces},i.thisNamespace);return s.jsx(r,{inline:!0,label:i.namespace,value:a===`all`?a:``,choices:l,onChange:e=>c({scope:e})})}export{c as n,l as t};
