@@ -380,7 +380,7 @@ pub(crate) struct History {
     pub limit: Option<usize>,
 }
 
-/// Takes back the last change of a configuration, even if that was an undo, or a whole change set
+/// Takes back the last change of a file, even an undo, or a whole change set
 #[derive(Args)]
 #[command(arg = override_rule(), arg = allow())]
 pub(crate) struct Undo {
