@@ -409,6 +409,11 @@ async fn a_viewer_lists_the_changes_of_twenty_days_ago_with_approvers_and_keys()
             .contains("c.yml")
     );
     assert_eq!(viewer.api.all(&space.path("changes?limit=1")).await?.len(), 3);
+    let path = space.path("configuration?group=OTHER&name=e.yml");
+    space
+        .admin
+        .put(&path, json!({"content": "v: 1", "baseVersion": "0"}))
+        .await?;
     for number in 0..20 {
         space.publish(&[("today.yml", &format!("w: {number}"))]).await?;
     }
@@ -419,6 +424,7 @@ async fn a_viewer_lists_the_changes_of_twenty_days_ago_with_approvers_and_keys()
             .contains("c.yml")
     );
     viewer.runs("history --since 21d", 0, &["c.yml"]).await?;
+    viewer.runs("history -g OTHER", 0, &["e.yml"]).await?;
     viewer
         .runs("diff --since 40d --save old.json", 1, &["does not reach back"])
         .await

@@ -39,15 +39,15 @@ pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Ou
     let (mut begins, limit) = (None, arguments.limit.unwrap_or(usual));
     let listing = call
         .connection
-        .list_with::<ListChanges, Change>(&query, limit, |page| {
+        .list_with::<ListChanges, Change>(&query, limit, |mut page| {
             begins = page.begins;
+            if let Some(group) = &arguments.place.group {
+                let items = &mut page.page.items;
+                items.retain(|change| change.files.iter().any(|file| file.group == *group));
+            }
             page.page
         });
-    let mut page = listing.await?;
-    if let Some(group) = &arguments.place.group {
-        page.items
-            .retain(|change| change.files.iter().any(|file| file.group == *group));
-    }
+    let page = listing.await?;
     if page.items.is_empty() {
         call.check_namespace(Some(&query.namespace)).await?;
         note(format_args!("no changes in namespace {}", query.namespace));
