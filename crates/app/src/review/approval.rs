@@ -16,7 +16,7 @@ use super::proposal_view::{approved, details_of};
 use super::proposals::{Proposals, keys_in, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::api_values::{key_of, name_of};
-use crate::configs::changes::checks::check_writable;
+use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::RequestError;
 use crate::request::sender::Sender;
@@ -170,12 +170,14 @@ impl Proposals<'_> {
             allowed: allowed.and(Risk::MisspeltReference),
             ..self.sender.clone()
         };
+        let items = Vec::from_iter(items);
+        let keys = readable_keys(sender, &name.namespace, &items)?;
         let note = details.first().and_then(|first| first.note.clone());
         let prepared = Editor {
             sender,
             ..self.editor()
         }
-        .prepare_set(&name.namespace, items.collect(), note)
+        .prepare_set(&keys, items, note)
         .await;
         let mut edits = prepared.map_err(|error| match error {
             RequestError::Api(error) if error.current_version.is_some() => {

@@ -76,7 +76,7 @@ impl Proposals<'_> {
             Some(id) => self.replaceable(&keys, id).await?,
             None => None,
         };
-        self.editor().prepare_set(namespace, items, note).await?;
+        self.editor().prepare_set(&keys, items, note).await?;
         let maker = match self.app.users().maker_of(&self.sender.identity).await {
             Err(UserError::Store(error)) => return Err(error.into()),
             found => found.map_err(|revoked| ApiError::new(ErrorCode::Forbidden, revoked))?,

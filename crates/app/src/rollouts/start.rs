@@ -21,7 +21,7 @@ use vec1::Vec1;
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of, name_of};
-use crate::configs::changes::checks::{check_writable, keys_of};
+use crate::configs::changes::checks::{check_writable, keys_of, readable_keys};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
@@ -87,7 +87,8 @@ pub(super) async fn checked(
         configurations: app.configurations(),
         sender,
     };
-    Ok((editor.prepare_set(key.namespace(), items, note).await?, plan))
+    let keys = readable_keys(sender, key.namespace(), &items)?;
+    Ok((editor.prepare_set(&keys, items, note).await?, plan))
 }
 
 /// Starts a rollout.

@@ -131,16 +131,16 @@ impl Configurations {
 }
 
 impl Editor<'_> {
-    /// Checks each change as its publication or removal would, and returns them without making them.
+    /// Checks each change as its publication or removal would, and returns them without making them. `keys` are the
+    /// [`readable_keys`] of the items.
     pub(crate) async fn prepare_set(
         self,
-        namespace: &str,
+        keys: &[ConfigurationKey],
         items: Vec<ChangeItem>,
         note: Option<String>,
     ) -> Result<Vec1<Edit>, RequestError> {
-        let keys = readable_keys(self.sender, namespace, &items)?;
         if keys.len() > 1 {
-            self.check_several(&keys, &items).await?;
+            self.check_several(keys, &items).await?;
         }
         let mut edits = Vec::new();
         for (name, item) in keys.iter().map(name_of).zip(items) {

@@ -24,11 +24,9 @@ impl Editor<'_> {
         query: &PublishChangeQuery,
         body: ChangeBody,
     ) -> Result<ChangeResult, RequestError> {
-        check_writable(
-            self.sender,
-            &readable_keys(self.sender, &query.namespace, &body.items)?,
-        )?;
-        let edits = self.prepare_set(&query.namespace, body.items, body.note).await?;
+        let keys = readable_keys(self.sender, &query.namespace, &body.items)?;
+        check_writable(self.sender, &keys)?;
+        let edits = self.prepare_set(&keys, body.items, body.note).await?;
         let writer = author_of(self.sender);
         if !query.dry_run {
             let id = Some(self.write_set(edits, &writer).await?);
