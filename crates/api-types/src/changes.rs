@@ -190,6 +190,8 @@ pub struct ChangesQuery {
     /// The id of the namespace.
     #[serde(default = "default_namespace")]
     pub namespace: String,
+    /// Only those with a file of this group.
+    pub group: Option<String>,
     /// Only those from this time on.
     pub since: Option<Time>,
     /// Only those before this time.
@@ -312,9 +314,8 @@ pub struct ExportChangesQuery {
     pub id: Option<U64>,
     /// All changes of the namespace from this time on.
     pub since: Option<Time>,
-    /// The id of the namespace, for `since`.
-    #[serde(default = "default_namespace")]
-    pub namespace: String,
+    /// The id of the namespace. For `since`, the default is `public`. With `id`, a change of another namespace gets 404.
+    pub namespace: Option<String>,
     /// Only this group.
     pub group: Option<String>,
     /// Only these data ids, in which `*` stands for any characters. Each must match a changed configuration.

@@ -141,8 +141,10 @@ async fn one_writer_takes_a_reviewed_set_back_and_a_hotfix_stays() -> Result<()>
         .operator()
         .add_user(&format!("all-{}", space.id), &[("*", "rw")])
         .await?;
-    let elsewhere = format!("ROLLCALL_TOKEN={everywhere} rollcall config {undo} -n public");
-    ann.shell.fails(&elsewhere, 1, "not in public").await?;
+    for command in [undo.clone(), undo.replace("undo", "diff --save -")] {
+        let elsewhere = format!("ROLLCALL_TOKEN={everywhere} rollcall config {command} -n public");
+        ann.shell.fails(&elsewhere, 1, "not in public").await?;
+    }
     ann.runs(
         &undo,
         0,

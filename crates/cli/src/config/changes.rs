@@ -31,6 +31,7 @@ const USUAL_CHANGES: usize = 20;
 pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Outcome, CommandError> {
     let query = ChangesQuery {
         namespace: call.namespace(&arguments.place.within).await?,
+        group: arguments.place.group.clone(),
         since: arguments.since,
         until: arguments.until,
         paging: Paging::default(),
@@ -39,12 +40,8 @@ pub(super) async fn history(call: &Invocation, arguments: &History) -> Result<Ou
     let (mut begins, limit) = (None, arguments.limit.unwrap_or(usual));
     let listing = call
         .connection
-        .list_with::<ListChanges, Change>(&query, limit, |mut page| {
+        .list_with::<ListChanges, Change>(&query, limit, |page| {
             begins = page.begins;
-            if let Some(group) = &arguments.place.group {
-                let items = &mut page.page.items;
-                items.retain(|change| change.files.iter().any(|file| file.group == *group));
-            }
             page.page
         });
     let page = listing.await?;
@@ -131,34 +128,33 @@ pub(super) async fn diff(call: &Invocation, arguments: &Diff) -> Result<Outcome,
         .iter()
         .chain(&arguments.file)
         .chain(&arguments.further);
+    let within = &arguments.place.within;
+    let namespace = match arguments.change {
+        Some(_) => call.namespace_if_named(within.namespace.as_deref()).await?,
+        None => {
+            let namespace = call.namespace(within).await?;
+            super::lookup::check_namespace(call, &namespace).await?;
+            Some(namespace)
+        }
+    };
     let mut query = ExportChangesQuery {
         id: arguments.change,
         since: arguments.since,
-        namespace: call.namespace(&arguments.place.within).await?,
+        namespace,
         group: arguments.place.group.clone(),
         name: names.cloned().collect(),
     };
     let mut parts = Vec::new();
-    let named = arguments
-        .place
-        .within
-        .namespace
-        .as_ref()
-        .map(|_| query.namespace.clone());
-    match (arguments.change, &arguments.save) {
-        (Some(id), None) => {
-            let change = read(call, id, named).await?;
-            if query.name.is_empty() && change.hidden_files > 0 {
-                note(format_args!(
-                    "{} of this change cannot be shown",
-                    counted(change.hidden_files, "file")
-                ));
-                query.name = change.files.iter().map(|file| file.name.clone()).collect();
-            }
-            parts.push(Output::line(headline(&change)));
+    if let (Some(id), None) = (arguments.change, &arguments.save) {
+        let change = read(call, id, query.namespace.clone()).await?;
+        if query.name.is_empty() && change.hidden_files > 0 {
+            note(format_args!(
+                "{} of this change cannot be shown",
+                counted(change.hidden_files, "file")
+            ));
+            query.name = change.files.iter().map(|file| file.name.clone()).collect();
         }
-        (Some(id), Some(_)) => drop(read(call, id, named).await?),
-        (None, _) => super::lookup::check_namespace(call, &query.namespace).await?,
+        parts.push(Output::line(headline(&change)));
     }
     let file = call.connection.call::<ExportChanges>(&query, &()).await?;
     if let Some(path) = &arguments.save {

@@ -16,7 +16,7 @@ use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_transfer::changes::file;
 
 use super::history::CLOCK_SKEW;
-use super::recorded::{is_copy, is_listed};
+use super::recorded::{is_copy, is_listed, version_after, version_before};
 use crate::application::Application;
 use crate::configs::api_values::{attributes, name_of, namespace_id};
 use crate::configs::request_error::RequestError;
@@ -63,7 +63,10 @@ pub async fn export(
     app.store().catch_up().await?;
     let changes = match (query.id, query.since) {
         (Some(id), None) => {
-            let change = ChangeQuery { id, namespace: None };
+            let change = ChangeQuery {
+                id,
+                namespace: query.namespace.clone(),
+            };
             let set = app.configurations().recorded_set(&change, &sender.scope).await?;
             set.check_whole()?;
             let mut changes = Changes::default();
@@ -145,7 +148,7 @@ async fn since(
         return Err(too_old("that is beyond the setting history_life").into());
     }
     let (namespace, query, scope) = (
-        namespace_id(&query.namespace)?.to_owned(),
+        namespace_id(query.namespace.as_deref().unwrap_or_default())?.to_owned(),
         query.clone(),
         sender.scope.clone(),
     );
@@ -213,9 +216,8 @@ async fn saved_item(
         Some(version) => configurations.version(&key, U64(version)).await.map(Some),
         None => Ok(None),
     };
-    let before =
-        side((first.entry.what != ChangeKind::Created).then_some(first.entry.release.version)).await?;
-    let after = side((last.entry.what != ChangeKind::Removed).then_some(last.version)).await?;
+    let before = side(version_before(first)).await?;
+    let after = side(version_after(last)).await?;
     if [&before, &after]
         .into_iter()
         .flatten()

@@ -35,6 +35,7 @@ pub async fn page(
 ) -> Result<ChangesPage, RequestError> {
     let listing = Listing {
         namespace: namespace_id(&query.namespace)?.to_owned(),
+        group: query.group.clone(),
         times: query.since.map_or(0, |time| time.0)..query.until.map_or(u64::MAX, |time| time.0),
         limit: query.paging.limit.get(),
         sender: sender.clone(),
@@ -65,6 +66,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &ChangeQuery) -> Res
 
 struct Listing {
     namespace: String,
+    group: Option<String>,
     times: std::ops::Range<u64>,
     limit: usize,
     sender: Sender,
@@ -111,6 +113,7 @@ impl Listing {
         part::recorded_before(rows, first_number(below), |number, change| {
             let entry = &change.entry;
             let is_wanted = entry.key.namespace == self.namespace
+                && self.group.as_ref().is_none_or(|group| entry.key.group == *group)
                 && is_listed(&change)
                 && self.times.contains(&entry.time)
                 && self.sender.scope.shows(&table_key(&entry.key));

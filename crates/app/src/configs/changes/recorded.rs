@@ -59,15 +59,22 @@ pub(super) fn is_copy(Recorded { entry, .. }: &Recorded) -> bool {
     entry.what == ChangeKind::Created && entry.by.ip.is_empty()
 }
 
+/// The version of the content that a change has replaced or removed.
+pub(super) fn version_before(Recorded { entry, .. }: &Recorded) -> Option<u64> {
+    (entry.what != ChangeKind::Created).then_some(entry.release.version)
+}
+
+/// The version of the content that a change has written.
+pub(super) fn version_after(change: &Recorded) -> Option<u64> {
+    (change.entry.what != ChangeKind::Removed).then_some(change.version)
+}
+
 /// The contents before and after a change; `None` where there is none. Returns nothing if the history has dropped one.
 pub(super) fn contents(
     rows: &dyn ReadRows,
     change: &Recorded,
 ) -> Result<Option<[Option<String>; 2]>, RowsError> {
-    let versions = [
-        (change.entry.what != ChangeKind::Created).then_some(change.entry.release.version),
-        (change.entry.what != ChangeKind::Removed).then_some(change.version),
-    ];
+    let versions = [version_before(change), version_after(change)];
     let mut contents = [None, None];
     for (content, version) in contents.iter_mut().zip(versions) {
         if let Some(version) = version {
