@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use cluster_tests::model::unique;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Client, ClientOptions, Node};
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::shell::Shell;
@@ -160,6 +161,42 @@ async fn a_client_without_a_name_is_shown_under_its_token_but_rollouts_do_not_jo
         preview["applications"].as_array().map(Vec::len),
         Some(3),
         "{preview}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_long_polls_from_an_address_are_listed_under_a_name_while_all_have_it() -> Result<()> {
+    let node = with_logins().await.node(0);
+    let (admin, id, name, token) = application(node).await?;
+    let other = admin
+        .ok(&format!("rollcall tokens add-app {name}-2 -n {id} 2>/dev/null"))
+        .await?;
+    // An answered poll stays listed.
+    let names_after_poll = async |token: &str, file: &str| {
+        let http = node.http().with_token(token.trim());
+        let keys = format!("{file}.yml\u{2}DEFAULT_GROUP\u{2}outdated\u{2}{id}\u{1}");
+        let poll = http.request(Method::POST, "/nacos/v1/cs/configs/listener");
+        let poll = poll
+            .header("Long-Pulling-Timeout", "30000")
+            .form(&[("Listening-Configs", keys)]);
+        http.send(poll).await?.with_status(200)?;
+        let mut names = Vec::new();
+        for filter in [format!("namespace={id}"), format!("application={name}")] {
+            let clients = Api::of(node).all(&format!("clients?{filter}")).await?;
+            names.push(Value::from_iter(
+                clients.iter().map(|it| it["application"].clone()),
+            ));
+        }
+        anyhow::Ok(names)
+    };
+    assert_eq!(
+        names_after_poll(&token, &name).await?,
+        [json!([name]), json!([name])]
+    );
+    assert_eq!(
+        names_after_poll(&other, "application").await?,
+        [json!([null]), json!([])]
     );
     Ok(())
 }

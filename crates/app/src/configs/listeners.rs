@@ -116,8 +116,7 @@ impl Question for ListenersQuestion {
 
 impl Listening {
     fn new(progress: ListenerProgress, key: &ConfigurationKey, node: &Node, now: Now) -> Self {
-        let said = progress.client.app.as_deref().unwrap_or_default();
-        let (app, token) = match ApplicationName::of(said, &progress.client.identity) {
+        let (app, token) = match progress.client.application() {
             Some(ApplicationName::Token(name)) => (None, Some(name)),
             name => (name.and_then(ApplicationName::own), None),
         };

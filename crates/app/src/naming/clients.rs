@@ -75,25 +75,38 @@ impl ClientFilter {
             client.agent(),
             application.as_deref().unwrap_or_default(),
         ];
-        self.application
-            .as_deref()
-            .is_none_or(|name| application.as_deref().is_some_and(|own| glob::matches(name, own)))
+        self.has_application(application.as_deref())
             && texts.into_iter().any(|text| self.text.is_in(text))
             && (self.ip.has(client.ip())
                 || client.remote_ip().is_some_and(|ip| self.ip.has(ip))
                 || registers_there())
     }
 
-    fn has_polls_from(&self, ip: &str) -> bool {
-        self.ip.has(ip) && self.application.is_none() && self.text.is_in(ip)
+    fn has_application(&self, own: Option<&str>) -> bool {
+        let wanted = self.application.as_deref();
+        wanted.is_none_or(|name| own.is_some_and(|own| glob::matches(name, own)))
     }
+
+    fn has_polls(&self, polls: &Polls) -> bool {
+        let application = polls.application.as_deref();
+        self.ip.has(&polls.ip)
+            && self.has_application(application)
+            && (self.text.is_in(&polls.ip) || self.text.is_in(application.unwrap_or_default()))
+    }
+}
+
+/// All long polls from one address.
+pub(crate) struct Polls {
+    ip: SmolStr,
+    /// The name that all of them have.
+    application: Option<SmolStr>,
+    keys: BTreeSet<ConfigurationKey>,
 }
 
 /// A client of this node.
 pub(crate) enum Client {
     Pushed(LocalClient),
-    /// All long polls from one address.
-    Polling(SmolStr, BTreeSet<ConfigurationKey>),
+    Polling(Polls),
 }
 
 impl Client {
@@ -101,25 +114,25 @@ impl Client {
     pub(super) fn order(&self) -> (&str, &str) {
         match self {
             Client::Pushed(client) => (client.ip(), client.id()),
-            Client::Polling(ip, _) => (ip, ip),
+            Client::Polling(Polls { ip, .. }) => (ip, ip),
         }
     }
 
     pub(super) fn application(&self) -> Option<SmolStr> {
         match self {
             Client::Pushed(client) => client.application().map(ApplicationName::shown),
-            Client::Polling(..) => None,
+            Client::Polling(polls) => polls.application.clone(),
         }
     }
 
     pub(super) fn identity(&self, node: &Node) -> ClientIdentity {
         match self {
             Client::Pushed(client) => identity(node, client),
-            Client::Polling(ip, _) => ClientIdentity {
+            Client::Polling(Polls { ip, application, .. }) => ClientIdentity {
                 client: ip.to_string(),
                 transport: ClientTransport::LongPoll,
                 ip: ip.to_string(),
-                application: None,
+                application: application.as_deref().map(Into::into),
                 sdk: None,
                 node: node.address().to_owned(),
             },
@@ -160,15 +173,26 @@ impl Clients<'_> {
 
     /// The clients that match a filter, in no order. Reads no subscription, so the caller may not see all of them.
     fn candidates(&self, filter: &ClientFilter) -> Vec<Client> {
-        let mut polls: BTreeMap<SmolStr, BTreeSet<ConfigurationKey>> = BTreeMap::new();
-        for (ip, key) in self.node.configurations.polled_keys() {
-            if filter.has_polls_from(&ip) && self.shows(key.namespace(), &key) {
-                polls.entry(ip).or_default().insert(key);
+        let mut by_ip = BTreeMap::new();
+        for (client, mut keys) in self.node.configurations.polls() {
+            keys.retain(|key| self.shows(key.namespace(), key));
+            if keys.is_empty() {
+                continue;
             }
+            let application = client.application().map(ApplicationName::shown);
+            let polls = by_ip.entry(client.ip.clone()).or_insert_with(|| Polls {
+                ip: client.ip,
+                application: application.clone(),
+                keys: BTreeSet::new(),
+            });
+            polls
+                .application
+                .take_if(|name| Some(&*name) != application.as_ref());
+            polls.keys.extend(keys);
         }
-        let pushed = self.matching(filter).into_iter();
-        let polling = polls.into_iter().map(|(ip, keys)| Client::Polling(ip, keys));
-        pushed.map(Client::Pushed).chain(polling).collect()
+        let pushed = self.matching(filter).into_iter().map(Client::Pushed);
+        let polling = by_ip.into_values().filter(|polls| filter.has_polls(polls));
+        pushed.chain(polling.map(Client::Polling)).collect()
     }
 
     /// The clients that get pushes and match a filter. Only instances that the caller may see count for the address of a
@@ -268,7 +292,9 @@ impl Clients<'_> {
             truncated: false,
         };
         match client {
-            Client::Polling(_, keys) => info.listens = keys.iter().map(names::configuration_name).collect(),
+            Client::Polling(polls) => {
+                info.listens = polls.keys.iter().map(names::configuration_name).collect()
+            }
             Client::Pushed(client) => {
                 info.remote_ip = client.remote_ip().map(str::to_owned);
                 info.connected_at = client.opened(now).map(|time| Time(time.0));

@@ -306,16 +306,15 @@ impl Configurations {
             .collect()
     }
 
-    /// IP address and configuration of all long polls, also of those that were answered in the last minute.
-    pub fn polled_keys(&self) -> Vec<(SmolStr, ConfigurationKey)> {
+    /// The client and the configurations of each long poll, also of those that were answered in the last minute.
+    pub fn polls(&self) -> Vec<(ListeningClient, Vec<ConfigurationKey>)> {
         let state = self.state.lock();
         let polls = state
             .polls
             .values()
             .chain(state.answered.all().map(|(.., poll)| poll));
-        polls
-            .flat_map(|poll| sorted(&poll.heard).map(|(key, _)| (poll.client.ip.clone(), key.clone())))
-            .collect()
+        let keys = |poll: &polls::Poll| sorted(&poll.heard).map(|(key, _)| key.clone()).collect();
+        polls.map(|poll| (poll.client.clone(), keys(poll))).collect()
     }
 
     /// The configurations to which the clients at an IP address listen at this member.

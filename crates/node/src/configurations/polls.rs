@@ -6,6 +6,7 @@ use rollcall_core::Millis;
 use smol_str::SmolStr;
 
 use crate::action::CorrelationId;
+use crate::clients::ApplicationName;
 use crate::configurations::listener::{ByKey, Heard};
 use crate::rights::Identity;
 
@@ -33,6 +34,13 @@ pub struct ListeningClient {
     pub sdk: Option<SmolStr>,
     /// Who it has proven to be.
     pub identity: Identity,
+}
+
+impl ListeningClient {
+    /// The name of its application.
+    pub fn application(&self) -> Option<ApplicationName> {
+        ApplicationName::of(self.app.as_deref().unwrap_or_default(), &self.identity)
+    }
 }
 
 /// A request that waits for a change, or has waited.

@@ -344,8 +344,8 @@ fn answered_polls_take_bounded_memory() {
             .poll(CorrelationId(n), poller(), heard(&[&n.to_string()]), clock(0));
         node.configurations.poll_answered(CorrelationId(n), clock(0));
     }
-    let kept = node.configurations.polled_keys();
-    assert_eq!((kept.len(), &kept[kept.len() - 1].1), (9_090, &key("19999")));
+    let kept = node.configurations.polls();
+    assert_eq!((kept.len(), &kept[kept.len() - 1].1[0]), (9_090, &key("19999")));
 }
 
 #[test]
