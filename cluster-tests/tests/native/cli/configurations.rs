@@ -104,6 +104,13 @@ async fn a_watch_sees_a_configuration_come_change_and_go() -> Result<()> {
     let (shell, _) = Shell::in_own_namespace(cluster.node(1)).await?;
     let watch = shell.start("rollcall config watch a --json")?;
     watch.prints(r#""content":null"#).await?;
+
+    shell
+        .shows(
+            "rollcall config listeners a 2>&1",
+            &["no configuration", "rollcall-config-watch"],
+        )
+        .await?;
     shell
         .ok(r"printf 'x\r\nhost=Redis-Old' | rollcall config put a -")
         .await?;

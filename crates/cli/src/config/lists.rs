@@ -221,8 +221,13 @@ pub(super) async fn listeners(call: &Invocation, name: Name) -> Result<Outcome, 
         }
     }
     // Clients may listen to a configuration that does not exist yet.
-    if all.items.is_empty() {
-        lookup::read(call, &query.name, None).await?;
+    if all.items.iter().all(|listener| listener.md5.is_none())
+        && let Err(error) = lookup::read(call, &query.name, None).await
+    {
+        if all.items.is_empty() {
+            return Err(error);
+        }
+        note(format_args!("{error}"));
     }
     Ok(call.listed(&all, "found no listeners", |listeners| {
         Table::new(
