@@ -86,7 +86,7 @@ impl Workplace {
             .start()
             .await;
         cluster.all_vote().await;
-        for step in ["tokens add orders", "secrets set", "config put"] {
+        for step in ["tokens add-app", "secrets set", "config put"] {
             self.administer(&cluster, &block(step)?).await?;
         }
         Ok(cluster)
@@ -132,7 +132,7 @@ async fn the_example_gives_the_password_to_an_application_that_registers() -> Re
     place
         .administer(
             &cluster,
-            "rollcall rights remove orders 'public:*:secret/orders.yaml' r",
+            "rollcall rights remove orders.public 'public:*:secret/orders.yaml' r",
         )
         .await?;
     place
