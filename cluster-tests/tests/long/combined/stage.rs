@@ -247,7 +247,7 @@ impl Site {
         .await
     }
 
-    fn servers(&self, first: usize) -> Vec<SocketAddr> {
+    pub(super) fn servers(&self, first: usize) -> Vec<SocketAddr> {
         let nodes = self.cluster.nodes();
         nodes
             .iter()

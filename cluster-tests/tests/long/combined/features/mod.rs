@@ -1,5 +1,6 @@
 //! The applications. Each feature sets itself up, tells its judge so, and then checks what it holds until the run ends.
 
+mod access;
 mod artifacts;
 mod bridge;
 mod change_sets;
@@ -73,6 +74,9 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("webhooks", operators::webhooks),
     feature!("why", operators::why),
     feature!("review", operators::review),
+    feature!("token of an application", access::application_token),
+    feature!("auditor", access::auditor),
+    feature!("signing out", access::signing_out),
     feature!("harmful publications", refusals::harmful_publications),
     feature!("linearizable reads", consistency::linearizable_reads),
     feature!("TLS between members", operators::member_tls),
