@@ -90,6 +90,14 @@ def configurations(call):
     call("ListConfigurations", content="a:")
 
 
+def changes(call):
+    items = [{"name": name, "baseVersion": "0", "content": "a: 1\n"} for name in ("first.yml", "second.yml")]
+    change = call("PublishChange", {"items": items, "note": "n"})["id"]
+    call("GetChange", id=change)
+    call("PreviewChangeFile", {"file": json.dumps(call("ExportChanges", id=change))}, namespace="dev")
+    call("UndoChange", {}, id=change)
+
+
 def services(call):
     call("CreateService", {"persistent": True})
     call("UpdateService", {"metadata": {"owner": "sales"}, "protectThreshold": 0.5})
@@ -214,7 +222,7 @@ def agents(call):
 
 def run(schema, base):
     tour = Tour(schema, base)
-    for area in (configurations, agents, services, sites, cluster, users, review):
+    for area in (configurations, changes, agents, services, sites, cluster, users, review):
         area(tour.call)
     webhooks(tour.call, base)
     rollouts(tour.call, base)
