@@ -1,7 +1,6 @@
 """Scenarios with the official Python client 1.x, which uses HTTP v1. `driver.py` describes the arguments and the output.
 """
 
-import multiprocessing
 import os
 import time
 
@@ -432,8 +431,6 @@ SCENARIOS = {
 }
 
 if __name__ == "__main__":
-    # Each client of the SDK starts a helper process. Unless that is forked, it outlives a killed parent.
-    multiprocessing.set_start_method("fork")
     main(
         hold,
         SCENARIOS | http_configurations.SCENARIOS,

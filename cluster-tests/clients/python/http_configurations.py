@@ -2,6 +2,7 @@
 `http_client.py` runs them."""
 
 import ctypes
+import multiprocessing
 import os
 import signal
 import tempfile
@@ -43,6 +44,8 @@ def end_with_parent():
 
 
 # Each client with a listener starts a process that keeps the names of its configurations, and never ends it.
+# Only a forked one can be tied to this process.
+multiprocessing.set_start_method("fork")
 os.register_at_fork(after_in_child=end_with_parent)
 
 
