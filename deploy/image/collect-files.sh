@@ -17,8 +17,9 @@ add() {
   [ ! -e "$root$2" ] || return 0
   install -D "$1" "$root$2"
   added=$(printf '%s\n' "$added" "${1##*/}")
+  # The loader is among the needed libraries too, but runs already as the interpreter.
   for needed in $(readelf --dynamic --program-headers "$1" |
-    sed -n 's|.*(NEEDED).*\[\(.*\)\]|/usr/lib/\1|p; s|.*interpreter: \(.*\)\]|\1|p'); do
+    sed -n '/\[ld-linux/d; s|.*(NEEDED).*\[\(.*\)\]|/usr/lib/\1|p; s|.*interpreter: \(.*\)\]|\1|p'); do
     add "$(in_system "lib/*-linux-gnu/${needed##*/}")" "$needed"
   done
 }
