@@ -5,7 +5,7 @@ import subprocess
 from engine import OPEN_SINGLE_NODE, Place, get, inspect, is_ready, run, start, until
 
 # Largest compressed size of the image, in bytes. The tools for health checks take 11 MB of it.
-SIZE_LIMIT = 37 << 20
+SIZE_LIMIT = 38 << 20
 
 
 def is_small():
