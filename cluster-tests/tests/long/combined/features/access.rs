@@ -91,7 +91,7 @@ pub(super) async fn auditor(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     let audits = async |http: Http| {
         let path = format!("/rollcall/v1/audit?namespace=public&text={DATA_ID}");
         let found = http.get_json(&path).await?;
-        ensure!(found["items"][0]["who"] == "shop", "{found}");
+        ensure!(found["items"][0]["who"] == "user shop", "{found}");
         let users = http.send(http.request(Method::GET, "/rollcall/v1/users"));
         users.await?.with_status(403).map(drop)
     };
