@@ -3,8 +3,10 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# Tools and virtual environments of this project. Never committed, and safe to delete.
+# Tools and virtual environments of this project. Never committed, and safe to delete. They have their own paths built in,
+# so a clone that links to this folder must use the same ones.
 cache=$PWD/.cache
+[ ! -L "$cache" ] || cache=$(realpath "$cache")
 # The target directory of cargo.
 target=${CARGO_TARGET_DIR:-target}
 [[ $target == /* ]] || target=$PWD/$target
