@@ -30,6 +30,7 @@ document_release() {
   rm -rf "$baseline.sources" "$build/doc"
   mkdir -p "$baseline.sources"
   git archive "$release" | tar -x -C "$baseline.sources"
+  cp rust-toolchain.toml "$baseline.sources"
   (cd "$baseline.sources" && document)
   mv "$build/doc" "$baseline"
   rm -rf "$baseline.sources"
