@@ -96,8 +96,8 @@ impl Question for MovedClients {
                 let name = client.application().and_then(ApplicationName::own);
                 clients.add(client.ip(), &name.unwrap_or_default());
             }
-            for (client, _) in node.configurations.polls() {
-                clients.add(&client.ip, "");
+            for ip in node.configurations.polling_ips() {
+                clients.add(&ip, "");
             }
             clients
         };

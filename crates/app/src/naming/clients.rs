@@ -87,10 +87,10 @@ impl ClientFilter {
         wanted.is_none_or(|name| own.is_some_and(|own| glob::matches(name, own)))
     }
 
+    /// Whether the polls from an address that [`ip`](Self::ip) has match the rest of the filter.
     fn has_polls(&self, polls: &Polls) -> bool {
         let application = polls.application.as_deref();
-        self.ip.has(&polls.ip)
-            && self.has_application(application)
+        self.has_application(application)
             && (self.text.is_in(&polls.ip) || self.text.is_in(application.unwrap_or_default()))
     }
 }
@@ -174,7 +174,7 @@ impl Clients<'_> {
     /// The clients that match a filter, in no order. Reads no subscription, so the caller may not see all of them.
     fn candidates(&self, filter: &ClientFilter) -> Vec<Client> {
         let mut by_ip = BTreeMap::new();
-        for (client, mut keys) in self.node.configurations.polls() {
+        for (client, mut keys) in self.node.configurations.polls(|ip| filter.ip.has(ip)) {
             keys.retain(|key| self.shows(key.namespace(), key));
             if keys.is_empty() {
                 continue;

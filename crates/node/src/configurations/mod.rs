@@ -14,6 +14,7 @@ mod state;
 mod traces;
 mod withholding;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -306,15 +307,19 @@ impl Configurations {
             .collect()
     }
 
-    /// The client and the configurations of each long poll, also of those that were answered in the last minute.
-    pub fn polls(&self) -> Vec<(ListeningClient, Vec<ConfigurationKey>)> {
+    /// The client and the configurations of each long poll from a wanted IP address, also of the polls that were
+    /// answered in the last minute.
+    pub fn polls(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<(ListeningClient, Vec<ConfigurationKey>)> {
         let state = self.state.lock();
-        let polls = state
-            .polls
-            .values()
-            .chain(state.answered.all().map(|(.., poll)| poll));
+        let polls = state.recent_polls().filter(|poll| is_wanted(&poll.client.ip));
         let keys = |poll: &polls::Poll| sorted(&poll.heard).map(|(key, _)| key.clone()).collect();
         polls.map(|poll| (poll.client.clone(), keys(poll))).collect()
+    }
+
+    /// The IP addresses of all [`polls`](Self::polls).
+    pub fn polling_ips(&self) -> BTreeSet<SmolStr> {
+        let state = self.state.lock();
+        state.recent_polls().map(|poll| poll.client.ip.clone()).collect()
     }
 
     /// The configurations to which the clients at an IP address listen at this member.

@@ -40,6 +40,12 @@ impl State {
         self.by_key.get(key).into_iter().flat_map(ListenerSet::iter)
     }
 
+    /// The polls that wait, and those that were answered in the last minute.
+    pub(super) fn recent_polls(&self) -> impl Iterator<Item = &Poll> {
+        let answered = self.answered.all().map(|(.., poll)| poll);
+        self.polls.values().chain(answered)
+    }
+
     pub(super) fn forget(&mut self, key: &ConfigurationKey, listener_key: ListenerKey) {
         if let ListenerKey::Connection(id) = listener_key
             && let Some(keys) = self.withheld.get_mut(&id)

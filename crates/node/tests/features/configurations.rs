@@ -344,7 +344,7 @@ fn answered_polls_take_bounded_memory() {
             .poll(CorrelationId(n), poller(), heard(&[&n.to_string()]), clock(0));
         node.configurations.poll_answered(CorrelationId(n), clock(0));
     }
-    let kept = node.configurations.polls();
+    let kept = node.configurations.polls(|_| true);
     assert_eq!((kept.len(), &kept[kept.len() - 1].1[0]), (9_090, &key("19999")));
 }
 
