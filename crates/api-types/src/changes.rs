@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::configurations::{ChangedKey, ConfigurationType, PublishBody, VersionChange};
 use crate::{
-    ApiError, ErrorDetail, InNamespace, Json, Name, Nothing, Page, Paging, Time, U64, default_group,
-    default_namespace,
+    ApiError, DEFAULT_NAMESPACE, ErrorDetail, InNamespace, Json, Name, Nothing, Page, Paging, Time, U64,
+    default_group, default_namespace,
 };
 
 /// Largest number of files in a set.
@@ -321,6 +321,14 @@ pub struct ExportChangesQuery {
     /// Only these data ids, in which `*` stands for any characters. Each must match a changed configuration.
     #[serde(default)]
     pub name: Vec<String>,
+}
+
+impl ExportChangesQuery {
+    /// The namespace that is read. `None` for an `id` without a namespace: the change may then be of any.
+    pub fn read_namespace(&self) -> Option<&str> {
+        let default = self.id.is_none().then_some(DEFAULT_NAMESPACE);
+        self.namespace.as_deref().or(default)
+    }
 }
 
 /// A saved change. Attributes other than the type, and gray releases, are left out. Secrets stay references.

@@ -255,6 +255,21 @@ async fn a_reader_of_one_file_learns_nothing_of_the_others_and_a_writer_of_some_
 }
 
 #[tokio::test]
+async fn an_export_since_a_time_needs_a_right_in_public_if_it_names_no_namespace() -> Result<()> {
+    let space = Space::new(shared().await.node(0)).await?;
+    let ann = space.writer().await?;
+    space.publish(&[("a.yml", "v: 1")]).await?;
+    let time = text(&ann.api.get(&space.path("changes")).await?["items"][0]["time"])?;
+    let export = format!("changes/export?since={time}");
+    assert_eq!(
+        ann.api.get(&space.path(&export)).await?["items"][0]["name"],
+        "a.yml"
+    );
+    let unnamed = ann.api.call(Method::GET, &export, None).await?;
+    unnamed.refused(403, "public:*:config/*")
+}
+
+#[tokio::test]
 async fn a_set_that_breaks_a_rule_changes_nothing_and_names_the_reason() -> Result<()> {
     let space = Space::new(shared().await.node(0)).await?;
     space.publish(&all(&THREE, "v: 1")).await?;

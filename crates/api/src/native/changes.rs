@@ -17,7 +17,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<ListChanges, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), list),
         row::<GetChange, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), get),
         row::<UndoChange, _>(Write, |q| Subject::Configurations(q.namespace.as_deref()), undo),
-        row::<ExportChanges, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), save),
+        row::<ExportChanges, _>(Read, |q| Subject::Configurations(q.read_namespace()), save),
         row::<PreviewChangeFile, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), preview)
             .with_texts(),
     ]

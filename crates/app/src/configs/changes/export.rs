@@ -148,7 +148,7 @@ async fn since(
         return Err(too_old("that is beyond the setting history_life").into());
     }
     let (namespace, query, scope) = (
-        namespace_id(query.namespace.as_deref().unwrap_or_default())?.to_owned(),
+        namespace_id(query.read_namespace().unwrap_or_default())?.to_owned(),
         query.clone(),
         sender.scope.clone(),
     );
