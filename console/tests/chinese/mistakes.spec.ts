@@ -49,7 +49,7 @@ const OF_ADMINISTRATORS: Mistake[] = [
 
   ['PUT configuration?name=my orders.yaml', NEW, '名称：含有不允许的字符，只能使用 A-Z a-z 0-9 - _ . :'],
   ['PUT configuration?name=a.yaml', { ...NEW, content: ' ' }, '内容：不能为空'],
-  ['PUT configuration?name=a.yaml', { ...NEW, content: `a: 1\nb: \${rollcall.secret.db.1}` }, '第 2 行有误：a.yaml 没有机密 db.1'],
+  ['PUT configuration?name=a.yaml', { ...NEW, content: `a: 1\nb: \${rollcall.secret.db.1}` }, '第 2 行有误：public/DEFAULT_GROUP/a.yaml 没有机密 db.1'],
   ['PUT configuration?name=a.yaml', { ...NEW, description: LONG }, '描述：最多 128 个字符'],
   ['PUT configuration?name=a.yaml', { ...NEW, tags: ['a,b'] }, '标签：每一项都不能为空，也不能含有逗号'],
   ['PUT configuration?name=a.yaml', { ...NEW, tags: [...'abcdef'] }, '标签：最多 5 项'],

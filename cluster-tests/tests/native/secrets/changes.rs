@@ -100,7 +100,7 @@ async fn a_password_is_extracted_changed_and_destroyed() -> Result<()> {
         .fails(
             "rollcall secrets destroy a.yaml db 3",
             1,
-            "a.yaml has no secret db.3",
+            "public/DEFAULT_GROUP/a.yaml has no secret db.3",
         )
         .await?;
     shell
@@ -121,7 +121,7 @@ async fn a_wrong_reference_and_an_unfit_configuration_are_refused() -> Result<()
     for (content, refusal) in [
         (
             "a: 1\nb: ${rollcall.secret.db.2}",
-            "line 2: a.yaml has no secret db.2",
+            "line 2: public/DEFAULT_GROUP/a.yaml has no secret db.2",
         ),
         ("a: ${rollcall.secret.db:x}", "line 1: malformed reference"),
     ] {
@@ -184,7 +184,10 @@ async fn a_wrong_reference_and_an_unfit_configuration_are_refused() -> Result<()
         .await?;
     let printed = shell.run("rollcall config clone a.yaml --to prod").await?;
     ensure!(
-        printed.code == 1 && printed.output.contains("a.yaml has no secret db.1"),
+        printed.code == 1
+            && printed
+                .output
+                .contains("prod/DEFAULT_GROUP/a.yaml has no secret db.1"),
         "{printed:?}"
     );
     shell.ok("for value in one two; do echo $value | rollcall secrets set a.yaml db -n prod --value-file -; done").await?;
@@ -262,7 +265,7 @@ async fn a_reference_goes_through_a_folder_a_proposal_and_a_rollout() -> Result<
         .fails(
             "rollcall config apply conf",
             1,
-            "a.yaml: line 1: a.yaml has no secret db.2",
+            "a.yaml: line 1: public/DEFAULT_GROUP/a.yaml has no secret db.2",
         )
         .await?;
     world.set("second").await?;

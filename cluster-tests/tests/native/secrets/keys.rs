@@ -203,7 +203,11 @@ async fn a_restored_cluster_serves_equal_bytes_once_it_has_the_key() -> Result<(
     );
     first
         .shell
-        .fails(&restore, 1, "has another value of db.3 than the backup")
+        .fails(
+            &restore,
+            1,
+            "public/DEFAULT_GROUP/a.yaml has another value of db.3 than the backup",
+        )
         .await
 }
 

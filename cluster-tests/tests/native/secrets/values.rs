@@ -90,7 +90,11 @@ async fn a_value_adds_no_key_unless_it_is_verbatim_and_a_copy_is_served_alike() 
         )
         .await?;
     shell
-        .fails("rollcall secrets copy c.yaml d.yaml", 1, "c.yaml has no secrets")
+        .fails(
+            "rollcall secrets copy c.yaml d.yaml",
+            1,
+            "public/DEFAULT_GROUP/c.yaml has no secrets",
+        )
         .await?;
     let keeper = world
         .token("keeper", &[("*:*:config/*", "rw"), ("*:*:secret/*", "rw")])

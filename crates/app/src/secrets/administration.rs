@@ -199,7 +199,7 @@ pub async fn destroy(app: &Application, query: &SecretVersionQuery) -> Result<()
         Outcome::Done => return Ok(()),
         Outcome::UsedByRelease(version) => SecretError::Used(id.name, "version", version),
         Outcome::UsedByProposal(proposal) => SecretError::Used(id.name, "proposal", proposal),
-        _ => SecretError::Missing(key.data_id().into(), id.name),
+        _ => SecretError::Missing(name_of(&key).into(), id.name),
     };
     Err(refusal.into())
 }

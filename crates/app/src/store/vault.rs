@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::RwLock;
+use rollcall_api_types::Name;
 use rollcall_api_types::configurations::ContentFinding;
 use rollcall_configs::draft::table_key;
 use rollcall_configs::secrets::{EncryptionKeys, Expansion, SecretError, SecretValue, escaped_kind};
@@ -85,7 +86,7 @@ impl Secrets {
                 version: name.to_string(),
             }),
             None => Err(ContentFinding::MissingSecret {
-                name: key.data_id().into(),
+                name: Name::new(key.namespace(), key.group(), key.data_id()).to_string(),
                 version: name.to_string(),
             }),
         }

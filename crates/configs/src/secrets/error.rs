@@ -1,6 +1,7 @@
 //! Why a request about secrets is refused. No message has a value, or a part of one.
 
 use http::StatusCode;
+use rollcall_api_types::Name;
 use rollcall_api_types::configurations::ContentFinding;
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_consensus::parts::secrets::{MAX_VERSIONS, VersionName};
@@ -50,7 +51,7 @@ pub enum SecretError {
     Unfit,
     /// There is no such version.
     #[error("{0} has no secret {1}")]
-    Missing(SmolStr, VersionName),
+    Missing(Box<Name>, VersionName),
     /// A `version` or a `proposal` with this number names the version.
     #[error("{0} is used by {1} {2}")]
     Used(VersionName, &'static str, u64),
@@ -59,7 +60,7 @@ pub enum SecretError {
     HasReference(SmolStr),
     /// A backup has another value for a present version.
     #[error("{0} has another value of {1} than the backup, or a key for comparing them is missing")]
-    OtherValue(ConfigurationKey, VersionName),
+    OtherValue(Box<Name>, VersionName),
     /// The store is full.
     #[error("the cluster has {MAX_VERSIONS} versions of secrets; destroy old ones first")]
     TooMany,
@@ -68,7 +69,7 @@ pub enum SecretError {
     TooLarge(usize),
     /// The source of a copy has no version with a value.
     #[error("{0} has no secrets")]
-    NothingToCopy(SmolStr),
+    NothingToCopy(Box<Name>),
     /// The target of a copy has, or has had, a version with this number or a higher one.
     #[error("{0} has versions of its own, so the copy cannot be {1} there")]
     NumberTaken(SmolStr, VersionName),
