@@ -306,6 +306,17 @@ impl Client {
         self.send(kind, &merged(service.to_json(), more)).await
     }
 
+    /// Listens to configurations, each an object with `dataId`, `group`, `tenant` and `md5`. Returns those that the node
+    /// names as changed.
+    ///
+    /// # Errors
+    /// The node refuses, or does not answer.
+    pub async fn listen(&self, contexts: &[Value]) -> Result<Value> {
+        let request = json!({"listen": true, "configListenContexts": contexts});
+        let answer = self.send("ConfigBatchListenRequest", &request).await?;
+        Ok(answer.accepted()?.body["changedConfigs"].take())
+    }
+
     /// Sends an `InstanceRequest` with this operation and returns any answer.
     ///
     /// # Errors

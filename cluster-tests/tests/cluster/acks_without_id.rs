@@ -68,11 +68,7 @@ async fn it_counts_for_a_configuration_also_after_a_message_that_got_none() -> R
     let http = cluster.node(0).http();
     let client = connect(cluster.node(0)).await?;
     let key = json!({"dataId": "app", "group": "G", "tenant": "", "md5": ""});
-    let listen = json!({"listen": true, "configListenContexts": [key]});
-    client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
+    client.listen(&[key]).await?;
     http.eventually_publish("G", "app", "first").await;
     for _ in 0..2 {
         next(&client, NOTIFICATION).await?;

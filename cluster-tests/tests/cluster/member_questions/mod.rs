@@ -17,12 +17,8 @@ async fn each_node_has_the_answers_of_both(cluster: &Cluster) -> Result<()> {
     for (node, ip) in cluster.nodes().iter().zip(["10.0.0.1", "10.0.0.2"]) {
         for (ip, data_id) in [(ip, "common"), ("10.0.0.9", ip)] {
             let client = Client::connect_as(node.grpc_address(), ip).await?;
-            let contexts = json!([{"group": "g", "dataId": data_id, "md5": MD5}]);
-            let listen = json!({"listen": true, "configListenContexts": contexts});
-            client
-                .send("ConfigBatchListenRequest", &listen)
-                .await?
-                .accepted()?;
+            let contexts = [json!({"group": "g", "dataId": data_id, "md5": MD5})];
+            client.listen(&contexts).await?;
             client.subscribe(&service, "").await?;
             clients.push(client);
         }

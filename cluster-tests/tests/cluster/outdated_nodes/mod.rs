@@ -45,12 +45,7 @@ async fn fetches(client: &Client, content: &str) -> Result<()> {
 /// Listens with a content. True when the response names a change.
 async fn listens(client: &Client, content: &str) -> Result<bool> {
     let context = json!({"dataId": "a", "group": GROUP, "tenant": "", "md5": md5_of(content)});
-    let listen = json!({"listen": true, "configListenContexts": [context]});
-    let answer = client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
-    Ok(answer.body["changedConfigs"] != json!([]))
+    Ok(client.listen(&[context]).await? != json!([]))
 }
 
 #[tokio::test]

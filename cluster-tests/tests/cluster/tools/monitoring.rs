@@ -105,11 +105,7 @@ async fn dashboards_of_nacos_get_the_metrics_of_configurations() -> Result<()> {
     let named = json!({"dataId": "a", "group": GROUP, "content": "old", "md5": ""});
     client.send("ConfigPublishRequest", &named).await?.accepted()?;
     client.send("ConfigQueryRequest", &named).await?.accepted()?;
-    let listen = json!({"listen": true, "configListenContexts": [named]});
-    client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
+    client.listen(&[named]).await?;
     http.eventually_publish(GROUP, "b", "other").await;
     content(&http, "a").await?;
     content(&http, "b").await?;

@@ -59,11 +59,7 @@ async fn after_its_first_notification_a_client_reads_only_new_files() -> Result<
     client.connection().use_token(&token);
     let mut md5 = text(&query_all(&client, &space.id).await?[3]["md5"])?;
     let key = json!({"dataId": "a", "group": "DEFAULT_GROUP", "tenant": space.id, "md5": md5});
-    let listen = json!({"listen": true, "configListenContexts": [key]});
-    client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
+    client.listen(&[key]).await?;
     for round in (1..=ROUNDS).map(|round| round.to_string()) {
         let items = (first..)
             .zip(NAMES)

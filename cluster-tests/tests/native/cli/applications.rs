@@ -124,11 +124,7 @@ async fn a_client_without_a_name_is_shown_under_its_token_but_rollouts_do_not_jo
         let files = files.iter().map(String::as_str).chain(["application.yml"]);
         let keys =
             files.map(|file| json!({"dataId": file, "group": "DEFAULT_GROUP", "tenant": id, "md5": ""}));
-        let listen = json!({"listen": true, "configListenContexts": Vec::from_iter(keys)});
-        client
-            .send("ConfigBatchListenRequest", &listen)
-            .await?
-            .accepted()?;
+        client.listen(&Vec::from_iter(keys)).await?;
         let service = json!({"namespace": id, "groupName": "DEFAULT_GROUP", "serviceName": name, "subscribe": true, "clusters": ""});
         client
             .send("SubscribeServiceRequest", &service)

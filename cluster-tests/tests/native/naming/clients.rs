@@ -75,11 +75,7 @@ async fn a_client_is_shown_with_all_that_it_registers_subscribes_and_listens_to(
         .register(&service("orders"), &Instance::at("10.28.10.1", 80))
         .await?;
     let context = json!({"tenant": namespace, "group": "G", "dataId": "db", "md5": ""});
-    let listen = json!({"listen": true, "configListenContexts": [context]});
-    client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
+    client.listen(&[context]).await?;
     let (socket, http) = (
         tokio::net::UdpSocket::bind("127.0.0.1:0").await?,
         cluster.node(2).http(),

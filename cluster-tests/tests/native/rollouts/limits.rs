@@ -21,11 +21,7 @@ async fn start_many(api: &Api, listener: &Client, namespace: &str, n: usize) -> 
         let old = json!({"content": "old", "baseVersion": "0"});
         let old = api.put(&format!("configuration?{query}"), old).await?;
         let name = json!({"dataId": number.to_string(), "group": "DEFAULT_GROUP", "tenant": namespace, "md5": old["md5"]});
-        let listening = json!({"listen": true, "configListenContexts": [name]});
-        listener
-            .send("ConfigBatchListenRequest", &listening)
-            .await?
-            .accepted()?;
+        listener.listen(&[name]).await?;
         let body = json!({"content": "new", "baseVersion": old["version"], "plan": {"wait": "1h"}});
         starts.push(async move { api.post(&format!("rollout?{query}"), body).await });
     }

@@ -20,11 +20,7 @@ async fn nameless_listener(node: &Node, token: &str) -> Result<Client> {
     let client = Client::connect_with(node.grpc_address(), options).await?;
     client.connection().use_token(token);
     let key = json!({"dataId": SHARED, "group": "DEFAULT_GROUP", "tenant": "", "md5": ""});
-    let listen = json!({"listen": true, "configListenContexts": [key]});
-    client
-        .send("ConfigBatchListenRequest", &listen)
-        .await?
-        .accepted()?;
+    client.listen(&[key]).await?;
     Ok(client)
 }
 
