@@ -20,6 +20,8 @@ const WANTED_WAIT: Duration = Duration::from_millis(1_500);
 const WANTED_RATE: f64 = 600.0;
 /// Bounds the connections, since the CPU time of the trial may be too short to measure.
 const MAX_RATE: f64 = 6_000.0;
+/// A flooded node can serve twice the rate of the trial: it reads in batches, and a refusal is cheap.
+const HEADROOM: f64 = 3.0;
 const MIN_CORES: f64 = 0.05;
 const MAX_CORES: f64 = 0.15;
 /// A quick node or a long wait needs more open queries, and gets more connections.
@@ -79,7 +81,7 @@ impl Flood {
             wait,
         };
         // Even with the least quota, a quick node serves several times the wanted rate.
-        let rate = (flood.cores() / flood.cost).clamp(WANTED_RATE, MAX_RATE);
+        let rate = (HEADROOM * flood.cores() / flood.cost).clamp(WANTED_RATE, MAX_RATE);
         let n_connections = (rate * wait.as_secs_f64()) as usize / OPEN_PER_CONNECTION;
         let further = try_join_all((MIN_CONNECTIONS..n_connections).map(|_| connect())).await?;
         flood.clients.extend(further);
