@@ -3,6 +3,10 @@
 //! The peak comes at a member that receives a snapshot. Its disk then has its own files, the snapshot, and a second copy of the
 //! present contents, because these replace the old ones in one transaction. The leader needs the first two.
 
+use std::time::Duration;
+
+use tokio::time::Instant;
+
 use crate::disk_space::DiskSpace;
 
 /// Space for the log, in bytes. On a small disk it is compacted sooner, and gets a quarter.
@@ -11,6 +15,9 @@ const LOG_ROOM: u64 = 80 << 20;
 const HEADROOM: u64 = 32 << 20;
 /// Largest write that may use it, in bytes.
 pub(crate) const SMALL_WRITE: usize = 64 << 10;
+/// Time for which a disk may seem smaller than it is. A removed file has left its directory before its blocks are free, and a
+/// compaction removes a snapshot and most of the log at once.
+const DIP: Duration = Duration::from_secs(2);
 
 /// The sizes of the contents of configurations, prompts and skills, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,11 +71,32 @@ impl DiskBudget {
     }
 }
 
+/// The most usable space that was measured in the present period of [`DIP`], and in the one before.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RecentSpace {
+    began: Option<Instant>,
+    present: u64,
+    previous: u64,
+}
+
+impl RecentSpace {
+    /// Notes a measurement, and returns the space that counts: more at once, and less when it has lasted.
+    pub(crate) fn note(&mut self, usable: u64, now: Instant) -> u64 {
+        if self.began.is_none_or(|began| now - began >= DIP) {
+            self.began = Some(now);
+            self.previous = std::mem::take(&mut self.present);
+        }
+        self.present = self.present.max(usable);
+        self.present.max(self.previous)
+    }
+}
+
 /// What a node has last found out about the disks.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct DiskMeasurement {
     /// `None` before the first measurement, and if the system does not tell the free space.
     pub(crate) budget: Option<DiskBudget>,
+    pub(crate) recent: RecentSpace,
     /// [`of_majority`] for this node and the voters that answer.
     pub(crate) usable_at_majority: u64,
     /// The last count of the contents, after the number of entries that were applied then.
@@ -110,6 +138,21 @@ mod tests {
     #[test]
     fn an_empty_store_fits_on_a_tiny_disk() {
         assert_eq!(with_skills(0).lacking(8 * MIB), 0);
+    }
+
+    #[test]
+    fn a_dip_of_the_usable_space_never_counts_and_a_lasting_loss_does() {
+        let (start, step) = (Instant::now(), DIP / 4);
+        for first in 1..10 {
+            let (mut dipping, mut losing) = (RecentSpace::default(), RecentSpace::default());
+            for n in 0..20 {
+                let (now, is_dip) = (start + step * n, (first..first + 4).contains(&n));
+                assert_eq!(dipping.note(if is_dip { 531 } else { 764 }, now), 764);
+                let counted = losing.note(if n < first { 764 } else { 531 }, now);
+                assert!(n < first + 8 || counted == 531, "{first} {n}");
+            }
+            assert_eq!(losing.note(900, start + step * 20), 900);
+        }
     }
 
     #[test]

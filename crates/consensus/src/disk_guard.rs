@@ -87,9 +87,10 @@ pub(crate) fn own_lacking(node: &RaftNode) -> u64 {
 
 async fn measure(node: &RaftNode) {
     let state = node.state.clone();
-    let Ok(Some(disk)) = run_blocking(move || disk_space::measure(state.dir())).await else {
+    let Ok(Some(mut disk)) = run_blocking(move || disk_space::measure(state.dir())).await else {
         return;
     };
+    disk.usable = node.disk.lock().recent.note(disk.usable, Instant::now());
     let (membership, present) = (node.membership(), node.peers.present());
     let voters = present.into_iter();
     let voters = voters.filter(|other| membership.voter_ids().any(|id| id == other.id));

@@ -14,7 +14,7 @@ const RESERVE: &str = "reserve";
 /// The files of the store on its disk, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DiskSpace {
-    /// The free space and all these files. So no write to the store changes it.
+    /// The free space and all these files. So no write to the store changes it, but it dips while a file is removed.
     pub(crate) usable: u64,
     /// Size of `state.redb`.
     pub(crate) rows: u64,
