@@ -1,4 +1,4 @@
-//! What a publication costs when it must evict another from the history. 0.4.0 evicts the oldest one.
+//! What a publication costs when it must evict another from the history.
 
 use std::time::Duration;
 
@@ -10,6 +10,8 @@ use crate::configuration_load::publish_many;
 
 const N_CONFIGURATIONS: usize = 1_000;
 const SIZE: usize = 1_000;
+/// Share of a full history that is used right after an eviction, which frees a tenth and the rest of its last entry.
+const FULL: f64 = 0.9 - 2.0 * SIZE as f64 / (4 << 20) as f64;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh soak"]
@@ -22,7 +24,7 @@ async fn fair_eviction_costs_little() -> Result<()> {
     }
     let http = clusters[0].node(0).http();
     eventually("the history is full", Duration::from_secs(60), || async {
-        ensure!(http.metric("rollcall_history_used_ratio").await? > 0.9);
+        ensure!(http.metric("rollcall_history_used_ratio").await? > FULL);
         Ok(())
     })
     .await;
