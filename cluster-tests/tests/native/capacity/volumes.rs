@@ -136,15 +136,19 @@ async fn a_lower_history_size_is_a_way_out_of_a_full_volume() -> Result<()> {
     node.start();
     node.ready().await;
     make_quiet_changes(node).await?;
-    let refusal = publish(node, 0..20_000, SIZE)
-        .await
-        .err()
-        .context("the volume takes all")?;
-    ensure!(refusal.to_string().contains(REFUSAL), "{refusal}");
+    let shell = shell_at(node)?;
+    // The first refusal may come before the files have shrunk.
+    eventually("publications are refused for good", 5 * PATIENCE, || async {
+        let refusal = publish(node, 0..20_000, SIZE).await;
+        let refusal = refusal.expect_err("the volume takes all").to_string();
+        assert!(refusal.contains(REFUSAL), "{refusal}");
+        let status = shell.ok("rollcall status").await?;
+        let parts = [NOTE, REFUSAL, "lower history_size"];
+        ensure!(parts.iter().all(|part| status.contains(part)), "{status}");
+        Ok(())
+    })
+    .await;
     ensure!(!node.log().contains("No space left"));
-    shell_at(node)?
-        .shows("rollcall status", &[NOTE, REFUSAL, "lower history_size"])
-        .await?;
 
     std::fs::write(&settings, "history_size = \"20MiB\"")?;
     node.replace_program(binary::rollcall(), PATIENCE).await;
