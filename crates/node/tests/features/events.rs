@@ -230,6 +230,27 @@ fn a_replacement_and_a_failed_move_have_their_own_causes_at_all_members() {
     assert_eq!(successor, Some("10.1.0.1:81"));
 }
 
+/// A relay compares rows, and does not know why one is gone.
+#[test]
+fn an_end_that_a_relay_brings_has_the_cause_repair_and_the_late_log_adds_no_event() {
+    let mut trio = recording();
+    let connection = trio.open(0);
+    trio.register(0, connection, &orders(), 80);
+    shared_events(&mut trio);
+    trio.cut = Some((0, 2));
+    trio.with(0, |node, turn| node.close_connection(connection, turn));
+    trio.run(5_000);
+    trio.cut = None;
+    trio.run(5_000);
+    let removals = [0, 1, 2].map(|n| {
+        let mut all = told(&events(&trio, n));
+        all.retain(|(what, _)| *what == "down");
+        all
+    });
+    let causes = [Cause::ConnectionClosed, Cause::ConnectionClosed, Cause::Repair];
+    assert_eq!(removals, causes.map(|cause| vec![("down", cause)]));
+}
+
 /// Each member ends a drain at its own tick. If a digest comes first, the end reaches the others as a repair.
 #[test]
 fn a_drain_expires_at_all_members_also_when_a_repair_brings_its_end() {
