@@ -1,21 +1,16 @@
 //! MCP servers and agents in the form of the native API.
 
-use rollcall_api_types::Name;
 use rollcall_api_types::ai::{AiResource, AiResourceSummary};
-use rollcall_core::ConfigurationKey;
 
 use super::error::AiError;
 use super::index::IndexEntry;
 use super::queries::{self, AiSelector, endpoints};
 use crate::application::Application;
+use crate::request::names::{configuration_name, name_of};
 use crate::request::sender::Sender;
 
 /// Longest description in a summary, in characters.
 const DESCRIPTION: usize = 1_000;
-
-fn name_of(key: &ConfigurationKey) -> Name {
-    Name::new(key.namespace(), key.group(), key.data_id())
-}
 
 /// Sums a version up, or says why it cannot be read. An empty version means the latest.
 pub async fn summary(
@@ -28,7 +23,7 @@ pub async fn summary(
     let found = read.as_ref().ok().map(|prepared| &prepared.definition);
     AiResourceSummary {
         name: entry.name.clone(),
-        manifest: name_of(&entry.location.manifest()),
+        manifest: configuration_name(&entry.location.manifest()),
         version: found.map(|it| it.version.clone()).unwrap_or_default(),
         description: found
             .map(|it| it.description.chars().take(DESCRIPTION).collect())
@@ -60,11 +55,11 @@ pub async fn resource(
         versions: app.ai().manifest(&entry).await?.history(),
         tools: definition.tools.clone(),
         endpoints: definition.urls(&|service| endpoints(app, sender, &entry, service)),
-        services: definition
-            .services()
+        services: definition.services().iter().map(name_of).collect(),
+        configurations: prepared
+            .parts
             .iter()
-            .map(|key| Name::new(key.namespace(), key.group(), key.name()))
+            .map(|(key, _)| configuration_name(key))
             .collect(),
-        configurations: prepared.parts.iter().map(|(key, _)| name_of(key)).collect(),
     })
 }

@@ -11,6 +11,7 @@ use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, limits};
 use smol_str::{SmolStr, ToSmolStr};
 
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 
@@ -36,10 +37,6 @@ pub(super) fn kind_of(wanted: ConfigurationType) -> &'static str {
 
 pub(crate) fn key_of(name: &Name) -> Result<ConfigurationKey, Refusal> {
     draft::key(&name.namespace, &name.group, &name.name)
-}
-
-pub(crate) fn name_of(key: &ConfigurationKey) -> Name {
-    Name::new(key.namespace(), key.group(), key.data_id())
 }
 
 /// The id under which the table has a namespace.
@@ -77,7 +74,7 @@ pub(crate) fn author_of(sender: &Sender) -> Writer {
 }
 
 pub(super) fn not_found(key: &ConfigurationKey, which: &ReleaseKey) -> ApiError {
-    let name = name_of(key);
+    let name = configuration_name(key);
     let (message, kind) = match which {
         ReleaseKey::Formal => (
             format!("there is no configuration {name}"),

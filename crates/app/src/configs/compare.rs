@@ -18,10 +18,11 @@ use rollcall_node::Subject;
 use rollcall_node::rights::Scope;
 use tokio::time::Instant;
 
-use super::api_values::{cursor_after, key_in, name_of, namespace_id, not_found};
+use super::api_values::{cursor_after, key_in, namespace_id, not_found};
 use super::changed_keys::{cause, obstacle};
 use super::request_error::{RequestError, check_readable};
 use crate::application::Application;
+use crate::request::names::configuration_name;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;
 
@@ -216,7 +217,7 @@ async fn compared(
     matches_items: bool,
 ) -> Result<Comparison, RequestError> {
     let [left, right] = pair.each_ref().map(|(key, release)| ComparedSide {
-        name: name_of(key),
+        name: configuration_name(key),
         version: U64(release.as_ref().map_or(0, |release| release.version)),
         may: sender.may(key),
     });

@@ -14,8 +14,9 @@ use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
 use super::Configurations;
-use super::api_values::{author_of, gray_of, key_of, kind_of, leading, name_of, not_found};
+use super::api_values::{author_of, gray_of, key_of, kind_of, leading, not_found};
 use super::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 
@@ -353,7 +354,7 @@ fn check_bases(key: &ConfigurationKey, releases: &Releases, bases: &[Base]) -> R
 
 fn conflict(key: &ConfigurationKey, present: Option<&Release>, field: &str) -> ApiError {
     let version = present.map_or(0, |present| present.version);
-    let name = name_of(key).to_string();
+    let name = configuration_name(key).to_string();
     let (state, detail) = match present {
         None => (
             "was removed, or never existed",
@@ -377,7 +378,7 @@ fn conflict(key: &ConfigurationKey, present: Option<&Release>, field: &str) -> A
 fn encrypted(key: &ConfigurationKey) -> ApiError {
     let rule = format!(
         "{} is encrypted, so only a client with the key can publish a content",
-        name_of(key)
+        configuration_name(key)
     );
     ApiError::invalid("content", rule).because(ErrorDetail::Encrypted)
 }

@@ -16,9 +16,10 @@ use rollcall_formats::differences::Typed;
 use rollcall_formats::line_search::{Phrase, SHOWN_LINES};
 
 use super::api_values::{
-    attributes, formal_revision, gray_release, kind_of, leading, list, name_of, namespace_id, type_of,
+    attributes, formal_revision, gray_release, kind_of, leading, list, namespace_id, type_of,
 };
 use super::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::text_filter::TextFilter;
 
@@ -128,7 +129,7 @@ impl Filter {
     /// The same without gray releases.
     pub(super) fn summary_of(&self, key: &ConfigurationKey, release: &Release) -> ConfigurationSummary {
         ConfigurationSummary {
-            name: name_of(key),
+            name: configuration_name(key),
             revision: formal_revision(release),
             attributes: attributes(key, release),
             gray: Vec::new(),

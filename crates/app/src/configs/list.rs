@@ -15,11 +15,12 @@ use rollcall_node::rights::Scope;
 use tokio::time::Instant;
 
 use super::Configurations;
-use super::api_values::{cursor_after, key_in, leading, list, name_of, namespace_id, revision_ended_by};
+use super::api_values::{cursor_after, key_in, leading, list, namespace_id, revision_ended_by};
 use super::filter::Filter;
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::request::filter_values::FilterValues;
+use crate::request::names::configuration_name;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;
 use crate::request::sorted_page::SortedPage;
@@ -197,7 +198,11 @@ async fn sorted(
             if let Some(release) =
                 shown.filter(|one| filter.picks(key, one, releases.gray().next().is_some()))
             {
-                sorted.offer(name_of(key), release.modified, (key.clone(), releases.clone()));
+                sorted.offer(
+                    configuration_name(key),
+                    release.modified,
+                    (key.clone(), releases.clone()),
+                );
             }
             ControlFlow::Continue(())
         });

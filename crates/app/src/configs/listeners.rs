@@ -21,11 +21,12 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use super::Configurations;
-use super::api_values::{key_of, name_of};
+use super::api_values::key_of;
 use super::poll_succession::{Poll, remove_succeeded};
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::request::member_questions::{Answers, Question, ask_all};
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::store::vault::Vault;
 
@@ -265,7 +266,7 @@ pub(crate) async fn present(
     sender: &Sender,
     keys: &[ConfigurationKey],
 ) -> (Vec<Listening>, Vec<MissingMember>) {
-    let mut names = keys.iter().map(name_of);
+    let mut names = keys.iter().map(configuration_name);
     let Some(first) = names.next() else {
         return Default::default();
     };

@@ -21,10 +21,11 @@ use rollcall_core::ConfigurationKey;
 
 use super::Configurations;
 use super::api_values::{
-    attributes, formal_revision, gray_of, gray_release, key_of, leading, name_of, not_found, revision,
+    attributes, formal_revision, gray_of, gray_release, key_of, leading, not_found, revision,
     revision_ended_by, without_content,
 };
 use super::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 
 /// A version, with the attributes that say how to read its content.
@@ -60,7 +61,7 @@ impl Configurations {
         };
         let revision = formal_revision(&release);
         Ok(Configuration {
-            name: name_of(&key),
+            name: configuration_name(&key),
             attributes: attributes(&key, &release),
             content,
             note: self.note(revision.version.0).await?,
@@ -160,7 +161,7 @@ impl Configurations {
         let missing = || {
             ApiError::not_found(format!(
                 "{} has no content with the version {version}",
-                name_of(key)
+                configuration_name(key)
             ))
             .because(ItemKind::Version.missing(version))
         };

@@ -15,10 +15,11 @@ use vec1::Vec1;
 use super::proposal_view::{approved, details_of};
 use super::proposals::{Proposals, keys_in, not_open};
 use super::stored_proposals::StoredProposal;
-use crate::configs::api_values::{key_of, name_of};
+use crate::configs::api_values::key_of;
 use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::rollouts::start;
 use crate::rules::second_user;
@@ -162,7 +163,11 @@ impl Proposals<'_> {
             description: details.description,
             application: details.application,
             tags: details.tags,
-            ..ChangeItem::new(&name_of(&table_key(&file.key)), U64(file.base), content)
+            ..ChangeItem::new(
+                &configuration_name(&table_key(&file.key)),
+                U64(file.base),
+                content,
+            )
         });
         // The contents were checked when they were proposed. Only the listeners may have changed since.
         let allowed = self.sender.allowed.and(Risk::InvalidContent);

@@ -19,9 +19,10 @@ use rollcall_consensus::parts::proposals::{self as part, Dismissal};
 use super::expiry::{CLOSED_TTL, OPEN_TTL};
 use super::proposals::{Proposals, keys_in, not_open};
 use super::stored_proposals::StoredProposal;
-use crate::configs::api_values::{key_of, name_of, namespace_id};
+use crate::configs::api_values::{key_of, namespace_id};
 use crate::configs::changes::checks::check_writable;
 use crate::configs::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::rules::{plans, second_user};
 use crate::store::documents::proposal_details::StoredDetails;
 
@@ -152,7 +153,7 @@ impl Proposals<'_> {
         let files = readable
             .filter(|_| proposal.files.len() > 1)
             .map(|file| ProposedFile {
-                name: name_of(&table_key(&file.key)),
+                name: configuration_name(&table_key(&file.key)),
                 base_version: U64(file.base),
                 outdated: is_outdated(file),
                 remove: file.removes,
@@ -160,7 +161,7 @@ impl Proposals<'_> {
         let details = StoredDetails::of(id, file);
         Proposal {
             id: U64(id),
-            name: name_of(&table_key(&file.key)),
+            name: configuration_name(&table_key(&file.key)),
             // It would confirm a guess at a hidden content.
             digest: if n_hidden == 0 {
                 proposal.digest.to_string()

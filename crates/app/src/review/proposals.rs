@@ -21,10 +21,11 @@ use vec1::Vec1;
 
 use super::stored_proposals::StoredProposal;
 use crate::application::Application;
-use crate::configs::api_values::{key_of, name_of};
+use crate::configs::api_values::key_of;
 use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 use crate::rollouts::start::check_services;
@@ -64,7 +65,7 @@ impl Proposals<'_> {
             // A removal waits for the steps of the other files.
             let plan = plan.clone().filter(|_| item.content.is_some() || !has_steps);
             let file = self.proposed_file(key, item, note.clone(), plan, text.len());
-            files.push(file.map_err(|error| error.in_file(&name_of(key), keys.len()))?);
+            files.push(file.map_err(|error| error.in_file(&configuration_name(key), keys.len()))?);
             text.push_str(item.content.as_deref().unwrap_or_default());
         }
         if let Some(plan) = &plan {

@@ -20,11 +20,12 @@ use rollcall_rollout::{Plan, Rollout, WatchedServices};
 use vec1::Vec1;
 
 use crate::application::Application;
-use crate::configs::api_values::{author_of, key_of, name_of};
+use crate::configs::api_values::{author_of, key_of};
 use crate::configs::changes::checks::{check_writable, keys_of, readable_keys};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
+use crate::request::names::configuration_name;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;
 use crate::rollouts::limits::OpenRollouts;
@@ -374,7 +375,7 @@ pub(super) fn obstacle<'a>(
 }
 
 fn refusal(key: &ConfigurationKey, reason: impl Display) -> ApiError {
-    ApiError::conflict(format!("cannot roll out {}: {reason}", name_of(key)))
+    ApiError::conflict(format!("cannot roll out {}: {reason}", configuration_name(key)))
 }
 
 /// As [`refusal`], with the detail of the obstacle.

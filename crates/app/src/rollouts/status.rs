@@ -18,9 +18,10 @@ use rollcall_rollout::{Watch, finding};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::configs::api_values::{attributes_of, key_of, name_of};
+use crate::configs::api_values::{attributes_of, key_of};
 use crate::configs::request_error::RequestError;
 use crate::request::member_questions::{Question, ask_one};
+use crate::request::names::configuration_name;
 use crate::request::names::known_key;
 use crate::request::sender::Sender;
 use crate::rollouts::state::{StoredRollout, clocks};
@@ -136,8 +137,8 @@ fn dropped(name: &Name) -> ApiError {
 
 pub(super) fn find(app: &Application, key: &ConfigurationKey) -> Result<Arc<StoredRollout>, ApiError> {
     app.rollouts().get(key).ok_or_else(|| {
-        ApiError::not_found(format!("{} has no rollout", name_of(key)))
-            .because(ItemKind::Rollout.missing(name_of(key)))
+        ApiError::not_found(format!("{} has no rollout", configuration_name(key)))
+            .because(ItemKind::Rollout.missing(configuration_name(key)))
     })
 }
 
@@ -157,12 +158,12 @@ pub(super) fn shown(
     let files = readable
         .filter(|_| keys.len() > 1)
         .map(|(key, file)| RolloutFile {
-            name: name_of(key),
+            name: configuration_name(key),
             base_version: U64(file.base),
             md5: file.md5.map(|md5| hex(&md5)),
         });
     Rollout {
-        name: name_of(key),
+        name: configuration_name(key),
         id: U64(row.id),
         state: rollout.state,
         summary: rollout.summary(),

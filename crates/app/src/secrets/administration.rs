@@ -18,10 +18,11 @@ use serde::{Deserialize, Serialize};
 
 use super::checks::check_fit;
 use crate::application::Application;
-use crate::configs::api_values::{author_of, key_of, name_of, namespace_id};
+use crate::configs::api_values::{author_of, key_of, namespace_id};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::{Refusal, listeners};
 use crate::request::member_questions::{Question, ask_others};
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::store::vault::{All, KnownVersion, Secrets};
 
@@ -199,7 +200,7 @@ pub async fn destroy(app: &Application, query: &SecretVersionQuery) -> Result<()
         Outcome::Done => return Ok(()),
         Outcome::UsedByRelease(version) => SecretError::Used(id.name, "version", version),
         Outcome::UsedByProposal(proposal) => SecretError::Used(id.name, "proposal", proposal),
-        _ => SecretError::Missing(name_of(&key).into(), id.name),
+        _ => SecretError::Missing(configuration_name(&key).into(), id.name),
     };
     Err(refusal.into())
 }
@@ -306,7 +307,7 @@ fn shown<'a>(key: &'a ConfigurationKey, secrets: &'a Secrets) -> impl Iterator<I
                 .is_some_and(|it| it.names.contains(name))
         };
         SecretVersion {
-            name: name_of(key),
+            name: configuration_name(key),
             secret: name.secret.to_string(),
             version: name.number,
             reference: name.reference(),

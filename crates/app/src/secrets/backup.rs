@@ -7,7 +7,7 @@ use rollcall_transfer::backup::secret_item::SecretItem;
 
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::configs::api_values::name_of;
+use crate::request::names::configuration_name;
 use crate::store::vault::Secrets;
 
 /// Checks a line. Returns what to write; `None` when this cluster has the same value.
@@ -30,7 +30,7 @@ pub(crate) fn restorable_secret(
     match vault.of(&key, is_equal).flatten() {
         None => Ok(Some((id, saved))),
         Some(true) => Ok(None),
-        Some(false) => Err(SecretError::OtherValue(name_of(&key).into(), id.name).into()),
+        Some(false) => Err(SecretError::OtherValue(configuration_name(&key).into(), id.name).into()),
     }
 }
 

@@ -9,7 +9,8 @@ use rollcall_consensus::parts::secrets::{Command, Version, VersionId, VersionNam
 use super::administration::{add, check_takes, shared_key};
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::configs::api_values::{key_of, name_of};
+use crate::configs::api_values::key_of;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::store::vault::{KnownVersion, Secrets};
 
@@ -61,7 +62,7 @@ pub async fn copy(
     }
     let copied = commands.len();
     if copied + present == 0 {
-        return Err(SecretError::NothingToCopy(name_of(&source).into()).into());
+        return Err(SecretError::NothingToCopy(configuration_name(&source).into()).into());
     }
     check_takes(app, &target, n_bytes)?;
     for (name, command) in commands {

@@ -12,9 +12,9 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::configs::api_values::name_of;
 use crate::configs::fetches::Fetch;
 use crate::request::member_questions::{Question, ask_all};
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 
 /// Milliseconds before a failure in which a fetch may be its reason.
@@ -76,7 +76,7 @@ impl FetchesHere {
 
 fn shown(fetch: &Fetch) -> FetchedConfiguration {
     FetchedConfiguration {
-        name: name_of(&fetch.key),
+        name: configuration_name(&fetch.key),
         version: U64(fetch.version),
         gray: fetch.is_gray,
         time: fetch.time,

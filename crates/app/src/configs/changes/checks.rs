@@ -12,9 +12,10 @@ use rollcall_node::Subject;
 use vec1::Vec1;
 
 use crate::configs::Configurations;
-use crate::configs::api_values::{key_of, name_of};
+use crate::configs::api_values::key_of;
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 
@@ -51,7 +52,7 @@ pub(crate) fn check_distinct<'a>(keys: impl Iterator<Item = &'a Key>) -> Result<
         };
         return Err(ApiError::invalid(
             "items",
-            format_args!("{} {rule}", name_of(&table_key(key))),
+            format_args!("{} {rule}", configuration_name(&table_key(key))),
         ));
     }
     Ok(())
@@ -90,7 +91,7 @@ impl Configurations {
                     .map_or(0, |formal| formal.version)
             };
             let changed = bases.iter().filter(|(key, base)| version(key) != *base);
-            Vec::from_iter(changed.map(|(key, _)| name_of(key).to_string()))
+            Vec::from_iter(changed.map(|(key, _)| configuration_name(key).to_string()))
         };
         // The author may have read at a member that is ahead of this one.
         if !changed().is_empty() {
@@ -123,7 +124,10 @@ impl Configurations {
             } else {
                 continue;
             };
-            let rule = format_args!("{} {what}, and so cannot be part of a set", name_of(key));
+            let rule = format_args!(
+                "{} {what}, and so cannot be part of a set",
+                configuration_name(key)
+            );
             return Err(ApiError::invalid("items", rule).into());
         }
         Ok(())
@@ -143,7 +147,7 @@ impl Editor<'_> {
             self.check_several(keys, &items).await?;
         }
         let mut edits = Vec::new();
-        for (name, item) in keys.iter().map(name_of).zip(items) {
+        for (name, item) in keys.iter().map(configuration_name).zip(items) {
             let prepared = Box::pin(self.prepare_item(&name, item, note.clone())).await;
             edits.push(prepared.map_err(|error| error.in_file(&name, keys.len()))?);
         }

@@ -18,8 +18,9 @@ use rollcall_transfer::changes::file;
 use super::history::CLOCK_SKEW;
 use super::recorded::{is_copy, is_listed, version_after, version_before};
 use crate::application::Application;
-use crate::configs::api_values::{attributes, name_of, namespace_id};
+use crate::configs::api_values::{attributes, namespace_id};
 use crate::configs::request_error::RequestError;
+use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 
 /// The first and the last change of each configuration, and the notes of all changes by their versions.
@@ -176,7 +177,11 @@ async fn since(
     let cut = firsts
         .find(|first| first.entry.what != ChangeKind::Created && first.entry.release.modified >= time.0);
     match lost.or(cut.map(|first| table_key(&first.entry.key))) {
-        Some(key) => Err(too_old(&format!("it has dropped a change of {}", name_of(&key))).into()),
+        Some(key) => Err(too_old(&format!(
+            "it has dropped a change of {}",
+            configuration_name(&key)
+        ))
+        .into()),
         None => Ok(changes),
     }
 }
@@ -205,8 +210,12 @@ async fn saved_item(
     [first, last]: &[Recorded; 2],
 ) -> Result<Option<SavedItem>, RequestError> {
     let (configurations, key) = (app.configurations(), table_key(&first.entry.key));
-    let refusal =
-        |why: &str| ApiError::conflict(format_args!("cannot save the change of {}: {why}", name_of(&key)));
+    let refusal = |why: &str| {
+        ApiError::conflict(format_args!(
+            "cannot save the change of {}: {why}",
+            configuration_name(&key)
+        ))
+    };
     if is_copy(first) {
         return Err(
             refusal("it has come from a backup or from Nacos, so its former content is not known").into(),

@@ -12,9 +12,10 @@ use vec1::Vec1;
 
 use super::checks::{check_writable, keys_of};
 use super::recorded::{is_copy, is_listed};
-use crate::configs::api_values::{author_of, name_of};
+use crate::configs::api_values::author_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::RequestError;
+use crate::request::names::configuration_name;
 
 /// How a file of a set is now.
 enum State {
@@ -59,7 +60,7 @@ impl Editor<'_> {
         let note = remark("note", body.note)?.unwrap_or_else(|| format!("takes back change {id}").into());
         let mut edits = Vec::new();
         for (file, version) in untouched {
-            let name = name_of(&table_key(&file.entry.key));
+            let name = configuration_name(&table_key(&file.entry.key));
             let action = self.reverting(file, &writer).await;
             edits.push(Edit {
                 action: action.map_err(|error| error.in_file(&name, files.len()))?,
@@ -71,7 +72,7 @@ impl Editor<'_> {
         let Ok(edits) = Vec1::try_from_vec(edits) else {
             return Ok(Undone::default());
         };
-        let files = keys_of(&edits).iter().map(name_of).collect();
+        let files = keys_of(&edits).iter().map(configuration_name).collect();
         let id = Some(self.write_set(edits, &writer).await?);
         Ok(Undone { id, files })
     }
@@ -98,7 +99,7 @@ impl Editor<'_> {
         let key = table_key(&entry.key);
         if is_copy(change) {
             let why = "has come from a backup or from Nacos, so its former state is not known";
-            return Err(ApiError::conflict(format_args!("{} {why}", name_of(&key))).into());
+            return Err(ApiError::conflict(format_args!("{} {why}", configuration_name(&key))).into());
         }
         if entry.what == ChangeKind::Created {
             return Ok(Action::Remove(entry.key.clone(), ReleaseKey::Formal));
@@ -120,7 +121,10 @@ impl Editor<'_> {
     async fn changed_since(self, id: u64, files: &[&Recorded]) -> Result<ApiError, RequestError> {
         let (mut names, mut parts) = (Vec::new(), Vec::new());
         for file in files {
-            let (key, name) = (file.entry.key.clone(), name_of(&table_key(&file.entry.key)));
+            let (key, name) = (
+                file.entry.key.clone(),
+                configuration_name(&table_key(&file.entry.key)),
+            );
             let last = move |rows: &dyn ReadRows| {
                 for number in part::entries(rows, &key)? {
                     if let Some(last) = part::recorded(rows, number)?.filter(is_listed) {
