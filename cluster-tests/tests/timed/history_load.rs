@@ -10,13 +10,15 @@ use crate::configuration_load::publish_many;
 
 const N_CONFIGURATIONS: usize = 1_000;
 const SIZE: usize = 1_000;
+const HISTORY: usize = 4 << 20;
 /// Share of a full history that is used right after an eviction, which frees a tenth and the rest of its last entry.
-const FULL: f64 = 0.9 - 2.0 * SIZE as f64 / (4 << 20) as f64;
+const FULL: f64 = 0.9 - 2.0 * SIZE as f64 / HISTORY as f64;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh soak"]
 async fn fair_eviction_costs_little() -> Result<()> {
-    let clusters = beside_release::start(|builder| builder.flag("--history-size", "4MiB")).await;
+    let size = format!("{}MiB", HISTORY >> 20);
+    let clusters = beside_release::start(|builder| builder.flag("--history-size", &size)).await;
     for cluster in &clusters {
         for round in 0..5 {
             publish_many(cluster, N_CONFIGURATIONS, SIZE - round).await?;
