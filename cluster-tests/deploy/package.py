@@ -291,6 +291,7 @@ def three_machines(first, package, more_settings):
             machine.run("sh", "-c", "chgrp rollcall /etc/rollcall/secret && chmod 640 /etc/rollcall/secret")
             machine.write("/etc/rollcall/members", "".join(f"{member}:8848\n" for member in ADDRESSES))
             machine.write(SETTINGS, MEMBER_SETTINGS.format(address=address) + more_settings)
+            machine.run("env", f"ROLLCALL_CONFIG={SETTINGS}", "runuser", "-u", "rollcall", "--", "rollcall", "settings")
             # The next installation needs the port at 127.0.0.1.
             machine.run("systemctl", "stop", "rollcall")
             machine.run("systemctl", "start", "--no-block", "rollcall")
