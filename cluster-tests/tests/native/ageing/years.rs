@@ -25,12 +25,19 @@ const PUBLICATIONS: u32 = 500;
 /// The publications of the middle month of each half. They fill the history within its life, and the log is compacted several times.
 const FLOOD: u32 = 65_000;
 
-/// The highest values of any node.
-#[derive(Clone, Copy, Debug, Default)]
-struct Peaks {
-    disk: u64,
-    memory_after_restart: u64,
-    rows_loaded: u64,
+/// What the nodes have needed in one half of the time.
+#[derive(Debug, Default)]
+struct Needs {
+    most_disk: u64,
+    most_rows_loaded: u64,
+    /// After each restart since the flood. Single ones differ by a third, because caches still fill when a node is ready.
+    memory: Vec<u64>,
+}
+
+impl Needs {
+    fn mean_memory(&self) -> u64 {
+        self.memory.iter().sum::<u64>() / self.memory.len().max(1) as u64
+    }
 }
 
 /// The bytes that a file or a directory occupies. Files may vanish meanwhile.
@@ -54,7 +61,7 @@ async fn watch_disks(cluster: &Cluster, peak: &mut u64) -> Result<()> {
     }
 }
 
-async fn work(cluster: &Cluster, month: u32, half: u32, divisor: u32) -> Result<()> {
+async fn work(cluster: &Cluster, month: u32, has_flood: bool, divisor: u32) -> Result<()> {
     let numbers = |count: u32| month * FLOOD..month * FLOOD + count / divisor;
     for node in cluster.nodes() {
         // The skipped time looks like a lost leader.
@@ -64,11 +71,7 @@ async fn work(cluster: &Cluster, month: u32, half: u32, divisor: u32) -> Result<
     }
     workload::pods(cluster, numbers(PODS)).await.context("pods")?;
     workload::branches(cluster, numbers(BRANCHES)).await?;
-    let publications = if month % half == half / 2 {
-        FLOOD
-    } else {
-        PUBLICATIONS
-    };
+    let publications = if has_flood { FLOOD } else { PUBLICATIONS };
     workload::dubbo(cluster, numbers(publications), 2_000 / divisor)
         .await
         .context("publications")?;
@@ -106,40 +109,41 @@ async fn the_second_year_needs_no_more_disk_and_memory_than_the_first() -> Resul
         .post("webhook?name=changes", webhook)
         .await?;
 
-    let mut halves = [Peaks::default(); 2];
+    let (mut halves, half) = (<[Needs; 2]>::default(), n_months.div_ceil(2));
     for month in 0..n_months {
-        let (peaks, n_delivered) = (
-            &mut halves[(2 * month / n_months) as usize],
-            receiver.n_requests(),
-        );
+        let (needs, n_delivered) = (&mut halves[(month / half) as usize], receiver.n_requests());
         let living = async {
             pass(&cluster, &clock, 30 * DAY).await?;
-            work(&cluster, month, n_months.div_ceil(2), divisor).await?;
+            work(&cluster, month, month % half == half / 2, divisor).await?;
             receiver.at_least(n_delivered + 1).await;
             for node in cluster.nodes() {
                 stop(node).await;
                 node.start();
                 cluster.ready().await;
-                peaks.memory_after_restart = peaks.memory_after_restart.max(node.resident_memory()?);
-                peaks.rows_loaded = peaks.rows_loaded.max(rows_loaded(node)?);
+                if month % half >= half / 2 {
+                    needs.memory.push(node.resident_memory()?);
+                }
+                needs.most_rows_loaded = needs.most_rows_loaded.max(rows_loaded(node)?);
             }
             cluster.equal(PATIENCE).await;
             Ok(())
         };
         let result = tokio::select! {
             result = Box::pin(living) => result,
-            result = watch_disks(&cluster, &mut peaks.disk) => result,
+            result = watch_disks(&cluster, &mut needs.most_disk) => result,
         };
         println!(
-            "peaks of its half up to month {}: {} MiB of disk, {} MiB of memory after a restart, {} rows loaded",
+            "its half up to month {}: at most {} MiB of disk and {} rows loaded, a mean of {} MiB of memory after a restart",
             month + 1,
-            peaks.disk >> 20,
-            peaks.memory_after_restart >> 20,
-            peaks.rows_loaded
+            needs.most_disk >> 20,
+            needs.most_rows_loaded,
+            needs.mean_memory() >> 20
         );
         result.inspect_err(|_| cluster.print_logs())?;
     }
-    let [first, second] = halves.map(|half| [half.disk, half.memory_after_restart, half.rows_loaded]);
+    let [first, second] = halves
+        .each_ref()
+        .map(|half| [half.most_disk, half.most_rows_loaded, half.mean_memory()]);
     ensure!(
         first
             .iter()
