@@ -34,16 +34,6 @@ impl ContentSizes {
         self.present += size;
         self.present_pages += (size + KEY_AND_HEADER).next_power_of_two();
     }
-
-    /// The most that files of this size can hold, whose contents then need not be counted.
-    pub(crate) fn at_most(disk: DiskSpace) -> ContentSizes {
-        let files = disk.rows + disk.texts;
-        ContentSizes {
-            history: 0,
-            present: files,
-            present_pages: files * 2,
-        }
-    }
 }
 
 /// The data of this node, and its disk.
@@ -51,9 +41,26 @@ impl ContentSizes {
 pub(crate) struct DiskBudget {
     pub(crate) disk: DiskSpace,
     pub(crate) contents: ContentSizes,
+    /// Size of all rows but the contents, in bytes.
+    pub(crate) other_rows: u64,
 }
 
 impl DiskBudget {
+    /// The most that files of this size can hold, whose rows then need not be counted.
+    pub(crate) fn at_most(disk: DiskSpace) -> DiskBudget {
+        let files = disk.rows + disk.texts;
+        let contents = ContentSizes {
+            history: 0,
+            present: files,
+            present_pages: files * 2,
+        };
+        DiskBudget {
+            disk,
+            contents,
+            other_rows: disk.rows,
+        }
+    }
+
     /// The bytes that a disk with `usable` bytes lacks for a further small write.
     pub(crate) fn lacking_for_small(&self, usable: u64) -> u64 {
         self.peak(usable).saturating_sub(usable)
@@ -64,9 +71,19 @@ impl DiskBudget {
         (self.peak(usable) + HEADROOM.min(usable / 8)).saturating_sub(usable)
     }
 
+    /// True when the files should shrink: space is short, or the file of texts wastes more than is left. In a burst of writes,
+    /// the file of rows would take the rest sooner than a shortage can be mended.
+    pub(crate) fn wants_smaller_files(&self, usable: u64) -> bool {
+        let most_used = self.contents.history * 2 + self.contents.present_pages;
+        let unused = self.disk.texts.saturating_sub(most_used);
+        self.lacking(usable.saturating_sub(unused)) > 0
+    }
+
     fn peak(&self, usable: u64) -> u64 {
-        let DiskBudget { disk, contents } = self;
-        let snapshot = disk.rows + contents.history + contents.present;
+        let DiskBudget { disk, contents, .. } = self;
+        // These rows get a second copy too. In a burst of writes their file is far larger, because contents pass through it.
+        let other_rows = disk.rows.min(self.other_rows * 2);
+        let snapshot = other_rows + contents.history + contents.present;
         disk.rows + disk.texts + snapshot + contents.present_pages + LOG_ROOM.min(usable / 4)
     }
 }
@@ -100,7 +117,9 @@ pub(crate) struct DiskMeasurement {
     /// [`of_majority`] for this node and the voters that answer.
     pub(crate) usable_at_majority: u64,
     /// The last count of the contents, after the number of entries that were applied then.
-    pub(crate) counted: Option<(u64, ContentSizes)>,
+    pub(crate) contents: Option<(u64, ContentSizes)>,
+    /// The same for [`DiskBudget::other_rows`].
+    pub(crate) other_rows: Option<(u64, u64)>,
 }
 
 /// The space that most of these disks have. So one full disk of three stops no write.
@@ -123,7 +142,46 @@ mod tests {
             rows: MIB,
             texts: n_skills * 8 * MIB,
         };
-        DiskBudget { disk, contents }
+        DiskBudget {
+            contents,
+            ..DiskBudget::at_most(disk)
+        }
+    }
+
+    /// A history of 20 MiB, and 1 MiB of other rows, in files of so many mebibytes.
+    fn with_files(rows: u64, texts: u64) -> DiskBudget {
+        let disk = DiskSpace {
+            usable: 0,
+            rows: rows * MIB,
+            texts: texts * MIB,
+        };
+        let contents = ContentSizes {
+            history: 20 * MIB,
+            ..ContentSizes::default()
+        };
+        DiskBudget {
+            disk,
+            contents,
+            other_rows: MIB,
+        }
+    }
+
+    #[test]
+    fn pages_that_a_burst_has_left_are_in_no_snapshot() {
+        assert_eq!(with_files(57, 100).lacking(300 * MIB), 0);
+        let mut full_of_rows = with_files(57, 100);
+        full_of_rows.other_rows = 40 * MIB;
+        assert!(full_of_rows.lacking_for_small(300 * MIB) > 0);
+    }
+
+    #[test]
+    fn files_shrink_before_space_is_short_if_they_waste_more_than_is_left() {
+        let wasteful = with_files(3, 130);
+        assert_eq!(wasteful.lacking(300 * MIB), 0);
+        assert!(wasteful.wants_smaller_files(300 * MIB));
+        assert!(!wasteful.wants_smaller_files(900 * MIB));
+        assert!(!with_files(3, 40).wants_smaller_files(130 * MIB));
+        assert!(with_files(3, 40).wants_smaller_files(100 * MIB));
     }
 
     #[test]

@@ -3,18 +3,21 @@
 //!
 //! The node that is asked refuses a write, before it is in the log. So no decision of the state machine depends on a disk.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_os::blocking_work::run_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::disk_budget::{self, ContentSizes, DiskBudget, SMALL_WRITE};
-use crate::disk_space;
+use crate::disk_budget::{self, ContentSizes, DiskBudget, DiskMeasurement, SMALL_WRITE};
+use crate::disk_space::{self, DiskSpace};
 use crate::error::DiskShortage;
 use crate::parts::configurations::{eviction, visit_sizes};
+use crate::parts::table_numbers::CONFIGURATION_TEXTS;
 use crate::raft_node::RaftNode;
 use crate::raft_types::ENTRY_MAX;
+use crate::tables::{ReadRows, RowsError};
 
 /// Time between two measurements while the store changes.
 const MEASURE_INTERVAL: Duration = Duration::from_millis(500);
@@ -36,13 +39,13 @@ pub(crate) async fn watch(node: Arc<RaftNode>) {
     }
 }
 
-/// Shrinks the files whenever a disk is short of space and the rows have changed, as long as the store runs.
+/// Shrinks the files whenever a disk needs their space and the rows have changed, as long as the store runs.
 pub(crate) async fn reclaim(node: Arc<RaftNode>) {
     let mut checked = None;
     loop {
         sleep(IDLE_INTERVAL).await;
         let applied = Some(node.state.feed().applied());
-        if checked == applied || (own_lacking(&node) == 0 && shortage(&node).is_none()) {
+        if checked == applied || !wants_smaller_files(&node) {
             continue;
         }
         let began = Instant::now();
@@ -51,6 +54,14 @@ pub(crate) async fn reclaim(node: Arc<RaftNode>) {
         }
         sleep(began.elapsed() * PAUSE_FACTOR).await;
     }
+}
+
+fn wants_smaller_files(node: &RaftNode) -> bool {
+    let measured = *node.disk.lock();
+    let usable = |budget: DiskBudget| budget.disk.usable.min(measured.usable_at_majority);
+    measured
+        .budget
+        .is_some_and(|budget| budget.wants_smaller_files(usable(budget)))
 }
 
 /// Checks that the disks have room for a write that adds `size` bytes.
@@ -96,35 +107,57 @@ async fn measure(node: &RaftNode) {
     let voters = voters.filter(|other| membership.voter_ids().any(|id| id == other.id));
     let others = voters.filter_map(|voter| voter.details.usable_space);
     let usable = disk_budget::of_majority(others.chain([disk.usable]).collect()).unwrap_or(disk.usable);
-    let mut budget = DiskBudget {
-        disk,
-        contents: ContentSizes::at_most(disk),
-    };
-    if budget.lacking(usable.min(disk.usable)) > 0 {
-        let Some(contents) = count_contents(node).await else {
-            return;
-        };
-        budget.contents = contents;
+    if let Some(budget) = budget(node, disk, usable.min(disk.usable)).await {
+        let mut measured = node.disk.lock();
+        (measured.budget, measured.usable_at_majority) = (Some(budget), usable);
     }
-    let mut measured = node.disk.lock();
-    (measured.budget, measured.usable_at_majority) = (Some(budget), usable);
 }
 
-/// `None`: the rows cannot be read, which the state reports itself.
-async fn count_contents(node: &RaftNode) -> Option<ContentSizes> {
-    let (applied, counted) = (node.state.feed().applied(), node.disk.lock().counted);
-    if let Some((_, sizes)) = counted.filter(|(at, _)| *at == applied) {
-        return Some(sizes);
+/// Counts only as much as it takes to show that the data fit. `None`: the rows cannot be read, which the state reports itself.
+async fn budget(node: &RaftNode, disk: DiskSpace, usable: u64) -> Option<DiskBudget> {
+    let mut budget = DiskBudget::at_most(disk);
+    if budget.lacking(usable) > 0 {
+        budget.contents = counted(node, |last| &mut last.contents, count_contents).await?;
     }
-    let counting = node.state.read(|rows| {
-        let mut sizes = ContentSizes {
-            history: eviction::history_bytes(rows)?,
-            ..ContentSizes::default()
-        };
-        visit_sizes(rows, &mut |size| sizes.add_present(size))?;
-        Ok(sizes)
-    });
-    let sizes = counting.await.ok()?;
-    node.disk.lock().counted = Some((applied, sizes));
-    Some(sizes)
+    if budget.lacking(usable) > 0 {
+        budget.other_rows = counted(node, |last| &mut last.other_rows, count_other_rows).await?;
+    }
+    Some(budget)
+}
+
+/// The `last` result of a count, or a new one if entries have been applied since.
+async fn counted<T: Copy + Send + 'static>(
+    node: &RaftNode,
+    last: fn(&mut DiskMeasurement) -> &mut Option<(u64, T)>,
+    count: fn(&dyn ReadRows) -> Result<T, RowsError>,
+) -> Option<T> {
+    let (applied, known) = (node.state.feed().applied(), *last(&mut node.disk.lock()));
+    if let Some((_, result)) = known.filter(|(at, _)| *at == applied) {
+        return Some(result);
+    }
+    let result = node.state.read(count).await.ok()?;
+    *last(&mut node.disk.lock()) = Some((applied, result));
+    Some(result)
+}
+
+fn count_contents(rows: &dyn ReadRows) -> Result<ContentSizes, RowsError> {
+    let mut sizes = ContentSizes {
+        history: eviction::history_bytes(rows)?,
+        ..ContentSizes::default()
+    };
+    visit_sizes(rows, &mut |size| sizes.add_present(size))?;
+    Ok(sizes)
+}
+
+fn count_other_rows(rows: &dyn ReadRows) -> Result<u64, RowsError> {
+    /// A snapshot has the lengths of each key and value.
+    const LENGTHS: usize = 8;
+    let mut size = 0;
+    for table in (0..=u8::MAX).filter(|table| *table != CONFIGURATION_TEXTS.0) {
+        rows.scan(&[table], &mut |key, value| {
+            size += (LENGTHS + key.len() + value.len()) as u64;
+            ControlFlow::Continue(())
+        })?;
+    }
+    Ok(size)
 }

@@ -76,6 +76,26 @@ async fn has_no_warning(node: &Node) -> Result<()> {
     Ok(())
 }
 
+/// Repeats `fill`, which writes until it is refused, and returns a status with the refusal and these `parts`. The first
+/// refusals may come before the files have shrunk.
+async fn status_when_full<F: Future<Output = anyhow::Error>>(
+    node: &Node,
+    parts: &[&str],
+    fill: impl Fn() -> F,
+) -> String {
+    eventually("writes are refused for good", 5 * PATIENCE, || async {
+        let refusal = fill().await.to_string();
+        assert!(refusal.contains(REFUSAL), "{refusal}");
+        let status = shell_at(node)?.ok("rollcall status").await?;
+        ensure!(
+            parts.iter().chain(&[REFUSAL]).all(|part| status.contains(part)),
+            "{status}"
+        );
+        Ok(status)
+    })
+    .await
+}
+
 #[tokio::test]
 #[ignore = "run by scripts/test.sh soak"]
 async fn the_history_of_the_chart_fits_also_while_a_member_gets_a_snapshot() -> Result<()> {
@@ -136,18 +156,12 @@ async fn a_lower_history_size_is_a_way_out_of_a_full_volume() -> Result<()> {
     node.start();
     node.ready().await;
     make_quiet_changes(node).await?;
-    let shell = shell_at(node)?;
-    // The first refusal may come before the files have shrunk.
-    eventually("publications are refused for good", 5 * PATIENCE, || async {
-        let refusal = publish(node, 0..20_000, SIZE).await;
-        let refusal = refusal.expect_err("the volume takes all").to_string();
-        assert!(refusal.contains(REFUSAL), "{refusal}");
-        let status = shell.ok("rollcall status").await?;
-        let parts = [NOTE, REFUSAL, "lower history_size"];
-        ensure!(parts.iter().all(|part| status.contains(part)), "{status}");
-        Ok(())
-    })
-    .await;
+    let fill = || async {
+        publish(node, 0..20_000, SIZE)
+            .await
+            .expect_err("the volume takes all")
+    };
+    status_when_full(node, &[NOTE, "lower history_size"], fill).await;
     ensure!(!node.log().contains("No space left"));
 
     std::fs::write(&settings, "history_size = \"20MiB\"")?;
@@ -166,35 +180,23 @@ async fn a_lower_history_size_is_a_way_out_of_a_full_volume() -> Result<()> {
 async fn full_of_skills() -> Result<(Cluster, Vec<Volume>)> {
     let (cluster, volumes) = on_volumes(Cluster::builder(3), 512).await?;
     let (http, n_skills) = (cluster.node(0).http(), Cell::new(0));
-    let shell = shell_at(cluster.node(0))?;
-    // The first refusal may come before the files have shrunk.
-    eventually("uploads are refused for good", 5 * PATIENCE, || async {
-        let refusal = loop {
+    let fill = || async {
+        loop {
             let number = n_skills.get();
             match skills::release(&http, &format!("s{number}"), &skills::noise(number, 4_100_000)).await {
                 Ok(()) => n_skills.set(number + 1),
-                Err(refusal) => break refusal.to_string(),
+                Err(refusal) => break refusal,
             }
             // 25 of them and their snapshot would still fit at the leader, but not at a member that has fallen behind.
             assert!(number < 25, "the volumes take too many skills");
-        };
-        ensure!(
-            refusal.contains(REFUSAL) && n_skills.get() >= 17,
-            "after {}: {refusal}",
-            n_skills.get()
-        );
-        let status = shell.ok("rollcall status").await?;
-        ensure!(
-            status.contains(REFUSAL) && status.contains("remove skills"),
-            "{status}"
-        );
-        ensure!(
-            !status.contains("no problems") && !status.contains("lower history_size"),
-            "{status}"
-        );
-        Ok(())
-    })
-    .await;
+        }
+    };
+    let status = status_when_full(cluster.node(0), &["remove skills"], fill).await;
+    ensure!(n_skills.get() >= 17, "after {}: {status}", n_skills.get());
+    ensure!(
+        !status.contains("no problems") && !status.contains("lower history_size"),
+        "{status}"
+    );
     Ok((cluster, volumes))
 }
 
