@@ -61,6 +61,8 @@ pub(crate) struct Start {
     disk_snapshot: Arc<DiskSnapshotLoader>,
     unheard: Arc<Unheard>,
     loading: Mutex<Loading>,
+    /// True while a thread opens the gate.
+    is_opening: AtomicBool,
     is_limit_reached: AtomicBool,
     /// True while the server has not decided about the operator data on its disk.
     is_held: AtomicBool,
@@ -152,6 +154,7 @@ impl Start {
                 began,
                 ..Loading::default()
             }),
+            is_opening: AtomicBool::new(false),
             is_limit_reached: AtomicBool::new(false),
             is_held: AtomicBool::new(false),
             has_reached_hold: AtomicBool::new(false),
@@ -376,7 +379,9 @@ impl Start {
                     self.has_reached_hold.store(true, Ordering::Release);
                     GateWait::OperatorData
                 } else {
-                    return self.open(verdict == Verdict::Open, &progress, source, turn);
+                    return self.once(now, || {
+                        self.open(verdict == Verdict::Open, &progress, source, turn)
+                    });
                 }
             }
         };
@@ -419,6 +424,16 @@ impl Start {
     /// Notes that rows with a later time are written by this process, and not by an earlier one of the same member.
     pub(crate) fn note_first_write(&self, now: Now) {
         self.lifecycle.note_first_write(self.registry.clock().tick(now));
+    }
+
+    /// Calls `open`, unless another thread opens the gate or has opened it. Opening uses up what the start has collected.
+    fn once(&self, now: Millis, open: impl FnOnce()) {
+        if !self.is_opening.swap(true, Ordering::Acquire) {
+            if self.lifecycle.is_collecting(now) {
+                open();
+            }
+            self.is_opening.store(false, Ordering::Release);
+        }
     }
 
     /// Lets this member serve from now on. `complete` is false when only the time limit has opened the gate. `source`

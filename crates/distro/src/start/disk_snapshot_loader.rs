@@ -246,18 +246,24 @@ impl DiskSnapshotLoader {
 
     /// Begins the graces of rows from the disk snapshot, as clients see them from now on. `source`: the member from
     /// which this one has loaded all orphans. `lacks_rows`: a member may run whose rows are not here. Returns the rank
-    /// of the snapshot that was used.
+    /// of the snapshot that was read since the gate was last open.
     pub(super) fn begin_serving(
         &self,
         lacks_rows: bool,
         source: Option<&PeerProgress>,
         turn: &mut Turn<'_>,
     ) -> Option<Millis> {
-        let used = Progress {
-            is_read: true,
-            ..Progress::default()
+        let read = {
+            let mut progress = self.progress.lock();
+            // After a pause the gate opens again, and rows of the disk snapshot may still wait for a comparison.
+            let used = Progress {
+                is_read: true,
+                begun: progress.begun,
+                is_apart: progress.is_apart,
+                ..Progress::default()
+            };
+            std::mem::replace(&mut *progress, used)
         };
-        let read = std::mem::replace(&mut *self.progress.lock(), used);
         let has_newer =
             |source: &PeerProgress| !source.has_started_cold() || source.snapshot_rank() >= read.begun;
         // An orphan that the source lacks may live again at a member whose rows are not here.
@@ -277,7 +283,7 @@ impl DiskSnapshotLoader {
             let graces = self.orphans.graces();
             graces.grant_rest(origin, self.config.longest_grace(), turn.now.mono);
         }
-        read.begun
+        read.asked.and(read.begun)
     }
 }
 
