@@ -36,10 +36,18 @@ def has_one_program():
     image.tells_docker_how_to_treat_it(tag)
 
 
-def image_runs_three_nodes():
+def saved_image() -> pathlib.Path:
     (saved,) = pathlib.Path(os.environ["RELEASE_FILES"]).glob("rollcall-image-*")
-    assert saved.stat().st_size < SIZE_LIMIT, saved.stat().st_size
-    tag = load(saved)
+    return saved
+
+
+def image_is_small() -> None:
+    size = saved_image().stat().st_size
+    assert size < SIZE_LIMIT, f"it has {size / (1 << 20):.1f} MiB"
+
+
+def image_runs_three_nodes():
+    tag = load(saved_image())
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as override:
         json.dump({"services": {node: {"image": tag} for node in NODES}}, override)
         override.flush()

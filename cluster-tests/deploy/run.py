@@ -57,7 +57,8 @@ def of_recreation():
 
 def of_release():
     yield "package, archive and image of a release have one program", release.has_one_program
-    yield "the image of a release is small, and runs three nodes", release.image_runs_three_nodes
+    yield "the image of a release is small", release.image_is_small
+    yield "the image of a release runs three nodes", release.image_runs_three_nodes
 
 
 def of_upgrades():
