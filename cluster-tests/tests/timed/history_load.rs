@@ -17,8 +17,9 @@ const FULL: f64 = 0.9 - 2.0 * SIZE as f64 / HISTORY as f64;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh soak"]
 async fn fair_eviction_costs_little() -> Result<()> {
-    let size = format!("{}MiB", HISTORY >> 20);
-    let clusters = beside_release::start(|builder| builder.flag("--history-size", &size)).await;
+    let clusters =
+        beside_release::start(|builder| builder.flag("--history-size", &format!("{}MiB", HISTORY >> 20)))
+            .await;
     for cluster in &clusters {
         for round in 0..5 {
             publish_many(cluster, N_CONFIGURATIONS, SIZE - round).await?;
