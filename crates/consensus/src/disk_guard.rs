@@ -17,6 +17,7 @@ use crate::parts::configurations::{eviction, visit_sizes};
 use crate::parts::table_numbers::CONFIGURATION_TEXTS;
 use crate::raft_node::RaftNode;
 use crate::raft_types::ENTRY_MAX;
+use crate::state::snapshot_row_size;
 use crate::tables::{ReadRows, RowsError};
 
 /// Time between two measurements while the store changes.
@@ -150,12 +151,10 @@ fn count_contents(rows: &dyn ReadRows) -> Result<ContentSizes, RowsError> {
 }
 
 fn count_other_rows(rows: &dyn ReadRows) -> Result<u64, RowsError> {
-    /// A snapshot has the lengths of each key and value.
-    const LENGTHS: usize = 8;
     let mut size = 0;
     for table in (0..=u8::MAX).filter(|table| *table != CONFIGURATION_TEXTS.0) {
         rows.scan(&[table], &mut |key, value| {
-            size += (LENGTHS + key.len() + value.len()) as u64;
+            size += snapshot_row_size(key, value);
             ControlFlow::Continue(())
         })?;
     }

@@ -42,6 +42,7 @@ pub(crate) use self::feed::Reader;
 pub use self::feed::Update;
 pub(crate) use self::raft_state::{Raft, RaftState};
 pub use self::redb_file::is_redb_open;
+pub(crate) use self::snapshot_file::snapshot_row_size;
 use crate::tables::Table;
 
 /// All rows of all tables, in both files.

@@ -83,6 +83,11 @@ pub(super) fn create(path: &Path) -> io::Result<File> {
         .open(path)
 }
 
+/// The bytes that a row takes in a snapshot.
+pub(crate) fn snapshot_row_size(key: &[u8], value: &[u8]) -> u64 {
+    (2 * size_of::<u32>() + key.len() + value.len()) as u64
+}
+
 fn write_row(out: &mut Summed<BufWriter<File>>, key: &[u8], value: &[u8]) -> io::Result<()> {
     out.write_length(key.len())?;
     out.write_length(value.len())?;
