@@ -21,7 +21,7 @@ def load(saved):
 def has_one_program():
     """The image also behaves as one from `docker build` does."""
     files = pathlib.Path(os.environ["RELEASE_FILES"])
-    (package,), (archive,), (saved,) = (files.glob(name) for name in ("*.deb", "rollcall-[0-9]*.tar.gz", "rollcall-image-*"))
+    (package,), (archive,), saved = files.glob("*.deb"), files.glob("rollcall-[0-9]*.tar.gz"), saved_image()
     assert saved.name in (files / "SHA256SUMS").read_text()
     tag = load(saved)
     assert tag == f"rollcall:{package.name.split('_')[1]}", tag
