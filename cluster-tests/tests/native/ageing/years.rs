@@ -24,19 +24,25 @@ const BRANCHES: u32 = 450;
 const PUBLICATIONS: u32 = 500;
 /// The publications of the middle month of each half. They fill the history within its life, and the log is compacted several times.
 const FLOOD: u32 = 65_000;
+/// Memory rises by up to this much in the second after a node is ready, so single samples differ by it.
+const MEMORY_SPREAD: u64 = 25 << 20;
 
 /// What the nodes have needed in one half of the time.
 #[derive(Debug, Default)]
 struct Needs {
     most_disk: u64,
     most_rows_loaded: u64,
-    /// After each restart since the flood. Single ones differ by a third, because caches still fill when a node is ready.
+    /// After each restart since the flood.
     memory: Vec<u64>,
 }
 
 impl Needs {
     fn mean_memory(&self) -> u64 {
         self.memory.iter().sum::<u64>() / self.memory.len().max(1) as u64
+    }
+
+    fn most_memory(&self) -> u64 {
+        self.memory.iter().copied().max().unwrap_or(0)
     }
 }
 
@@ -151,5 +157,7 @@ async fn the_second_year_needs_no_more_disk_and_memory_than_the_first() -> Resul
             .all(|(first, second)| 10 * second <= 12 * first),
         "{halves:?}"
     );
+    let [first, second] = halves.each_ref().map(Needs::most_memory);
+    ensure!(10 * second <= 12 * first + 10 * MEMORY_SPREAD, "{halves:?}");
     Ok(())
 }
