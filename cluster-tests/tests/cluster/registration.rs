@@ -497,7 +497,8 @@ async fn kf_016_registrations_right_after_the_setup_are_taken() -> Result<()> {
 #[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_064_clients_that_close_right_after_a_registration_leave_nothing() -> Result<()> {
-    let cluster = CLUSTER.get().await;
+    // Most connections of a node may end together, and then their instances stay for this time.
+    let cluster = Cluster::builder(3).flag("--orphan-gone", "3s").start().await;
     let service = Service::unique("hasty");
     let hasty = |port: u16| {
         let node = cluster.node(usize::from(port) % 3);
