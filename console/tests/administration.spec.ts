@@ -226,9 +226,14 @@ test('an auditor lands in the audit log, gets no other tab, and filters by names
   await user.open({ path: '/administration?tab=roles' });
   await expect(rowsOf(page, 'Roles').filter({ hasText: 'ROLE_AUDITOR' })).toContainText('Reads only the audit log');
   await page.goto('about:blank');
-  await user.open({ token: await cluster.login({ username, password }) });
+  const token = await cluster.login({ username, password });
+  await expect(cluster.api('GET', 'configurations', { token })).rejects.toThrow(/403/);
+  await user.open({ token });
   await expect(page.getByRole('tab')).toHaveText(['Audit log']);
   await expect(page.getByRole('navigation').getByRole('link')).toHaveText(['Administration']);
   await page.getByRole('tabpanel').getByLabel('Namespace', { exact: true }).fill(`${namespace}-b`);
-  await expect(rowsOf(page, 'Audit log')).toHaveText([new RegExp(`${namespace}-b`)]);
+  // An entry about all namespaces belongs to each of them, and other tests leave such entries too.
+  const [rows, ofAll] = [rowsOf(page, 'Audit log'), '*:*:'];
+  await expect(rows.filter({ hasNotText: ofAll })).toHaveText([new RegExp(`${namespace}-b`)]);
+  await expect(rows.filter({ hasText: ofAll }).filter({ hasText: username })).toContainText('Refused');
 });
