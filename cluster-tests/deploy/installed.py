@@ -47,7 +47,6 @@ def main(program, commit):
     assert node.returncode == 0, node.returncode
     print("ok the installed program serves")
     size = pathlib.Path(program).stat().st_size
-    # It has 66 MB. Folding equal functions and packing relocations would save only 3 MB.
     assert size <= 70e6, f"the installed program has {size} bytes"
     print("deploy: 1 passed, 0 failed")
 
