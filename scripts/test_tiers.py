@@ -1,12 +1,15 @@
 """How scripts/test.sh goes on after a failure, with a stand-in for cargo."""
 
 import os
+import re
 import shutil
 import subprocess
+import tomllib
 from pathlib import Path
 
 import pytest
 
+ROOT = Path(__file__).resolve().parents[1]
 CARGO = """#!/usr/bin/env bash
 echo "$*" | tee -a calls >&2
 echo "$ROLLCALL_SEEDS" >>seeds
@@ -18,6 +21,7 @@ echo "$RUST_TEST_THREADS" >threads
 @pytest.fixture
 def run(tmp_path):
     scripts = shutil.copytree(Path(__file__).parent, tmp_path / "scripts")
+    (tmp_path / "crates").symlink_to(ROOT / "crates")
     (scripts / "clients.sh").write_text("#!/bin/sh\n")
     (tmp_path / "cargo").write_text(CARGO)
     (tmp_path / "cargo").chmod(0o755)
@@ -87,8 +91,18 @@ def test_a_check_ends_at_its_first_error_and_the_next_one_runs(run):
 def test_extended_replaces_the_default_run_and_has_one_set_of_features(run):
     code, _, calls = run("test.sh", "--extended", failing="nothing")
     tests = [call for call in calls if call.startswith("test")]
-    assert code == 0 and len(tests) == 4 and tests[-1].endswith("--doc")
+    assert code == 0 and len(tests) == 5 and tests[-1].endswith("--doc")
     assert all("--features cluster-tests/extended " in call for call in tests)
+
+
+def test_extended_runs_each_test_program_that_it_builds(run):
+    _, _, calls = run("test.sh", "extended", failing="nothing")
+    named = {name for call in calls if call.startswith("test") and "--exact" not in call for name in re.findall(r"--test.(\w+)", call)}
+    files = [path for folder in ("crates/*", "cluster-tests") for path in ROOT.glob(f"{folder}/tests/*")]
+    programs = {path.stem for path in files if path.suffix == ".rs" or (path / "main.rs").exists()}
+    manifest = tomllib.loads((ROOT / "cluster-tests/Cargo.toml").read_text())
+    of_other_tiers = {program["name"] for program in manifest["test"] if program["required-features"] != ["python"]}
+    assert named == programs - of_other_tiers
 
 
 def test_two_tests_run_for_each_usable_cpu(run, tmp_path: Path) -> None:

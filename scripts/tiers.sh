@@ -66,19 +66,26 @@ needs_root() {
 # compile_tests FEATURE: with this feature of cluster-tests, and without jemalloc, which is slow to build
 compile_tests() { cargo test --workspace --locked --no-default-features --features "cluster-tests/$1" --no-run; }
 
+# test_programs FOLDER...: prints an argument for cargo for each test program in these folders
+test_programs() {
+  find "$@" -maxdepth 2 -regex '.*/tests/[^/]*\(/main\)?\.rs' | sed -E 's,(/main)?\.rs$,,; s,.*/,--test=,' | sort -u
+}
+
 # workspace_tests FEATURE [FILTER...]: runs what compile_tests builds. The Python client and the replay of recordings wait for
-# minutes, so they run beside the other tests. One CPU is too little for the nodes of both.
+# minutes, so they run beside the tests of the crates. Beside the other tests with nodes, or on one CPU, their nodes would starve.
 workspace_tests() {
-  local features=(--no-default-features --features "cluster-tests/$1")
+  local features=(--no-default-features --features "cluster-tests/$1") of_crates
   local waiting=(the_python_sdk_finds_its_way_over_grpc every_recorded_case_is_answered_as_recorded_or_as_listed)
+  mapfile -t of_crates < <(test_programs crates/*/tests)
   scripts/clients.sh python-grpc >/dev/null
   compile_tests "$1"
   with_program --no-default-features
   cargo_test "${features[@]}" --test clients --test golden -- --exact "${waiting[@]}" >"$work/waiting.log" 2>&1 &
   ((cpus > 1)) || wait $!
-  cargo_test "${features[@]}" --tests -- "${waiting[@]/#/--skip=}" "${@:2}"
+  cargo_test "${features[@]}" --lib --bins "${of_crates[@]}" -- "${@:2}"
   wait $!
   cat "$work/waiting.log"
+  cargo_test "${features[@]}" --test clients --test cluster --test golden --test native -- "${waiting[@]/#/--skip=}" "${@:2}"
 }
 
 tier_compile() { compile_tests python; }
@@ -97,11 +104,8 @@ tier_extended() {
 
 # The tests of `extended` that start no node.
 tier_unit() {
-  local path name programs=()
-  for path in crates/*/tests/*.rs crates/*/tests/*/main.rs; do
-    name=$(basename "${path%/main.rs}" .rs)
-    [ "$name" = servers ] || programs+=(--test "$name")
-  done
+  local programs
+  mapfile -t programs < <(test_programs crates/*/tests | grep -v -x -e --test=servers)
   cargo_test --no-default-features --lib --bins "${programs[@]}"
 }
 
