@@ -177,18 +177,19 @@ async fn a_bridge_takes_back_the_override_that_it_has_passed() -> Result<()> {
 async fn a_bridge_still_holds_back_the_same_removals() -> Result<()> {
     let _claim = claim_address_of_nacos().await;
     tokio::spawn(relay(TcpListener::bind((NACOS_HOST, 8848)).await?));
-    for release in since(WITH_SECRETS) {
-        let dir = tempfile::tempdir()?;
-        let nacos = start_nacos(dir.path()).await?;
-        for name in ["only-here", "on-both-sides", "held"] {
-            nacos.http().eventually_publish("SHOP", name, "a: 1").await;
-        }
-        nacos
-            .http()
-            .call("DELETE /nacos/v1/cs/configs?group=SHOP&dataId=held")
-            .await?
-            .with_status(200)?;
+    let dir = tempfile::tempdir()?;
+    let nacos = start_nacos(dir.path()).await?;
+    for name in ["only-here", "on-both-sides", "held"] {
+        nacos.http().eventually_publish("SHOP", name, "a: 1").await;
+    }
+    nacos
+        .http()
+        .call("DELETE /nacos/v1/cs/configs?group=SHOP&dataId=held")
+        .await?
+        .with_status(200)?;
 
+    // Each bridge waits for half a minute before it reports the instance.
+    let holds = async |release| {
         let cluster = unpacked(&recorded(release, "bridged.zip"), Cluster::builder(1)).await?;
         let http = cluster.node(0).operator();
         eventually("a held configuration and a held instance", 6 * SOON, || async {
@@ -213,6 +214,8 @@ async fn a_bridge_still_holds_back_the_same_removals() -> Result<()> {
             json!({"hosts": [{"ip": "127.0.0.78"}]}),
         )
         .await;
-    }
+        anyhow::Ok(())
+    };
+    futures_util::future::try_join_all(since(WITH_SECRETS).map(holds)).await?;
     Ok(())
 }
