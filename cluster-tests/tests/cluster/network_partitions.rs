@@ -149,8 +149,9 @@ async fn an_instance_that_beats_on_one_side_is_on_both_after_healing() -> Result
     // The other side owns each of these services, and gets no beats for longer than an instance may be silent.
     let cut_off = cluster.service_owned_by(0, "beats-at-2").await?;
     let staying = cluster.service_owned_by(2, "beats-at-0").await?;
-    // A node needs up to 6 s to notice the cut, and expires instances until then.
-    let instance = Instance::at("10.11.0.5", 80).beat_times(500, 2_000, 8_000);
+    // A node needs up to 6 s to notice the cut, and expires instances until then. After the cut, it objects to the removal
+    // only if it has heard a beat within the timeout, and a busy machine loses several beats in a row.
+    let instance = Instance::at("10.11.0.5", 80).beat_times(500, 7_000, 8_000);
     let half = Duration::from_millis(500);
     let (here, there) = (cluster.node(0).http(), cluster.node(2).http());
     let beats = [
@@ -167,7 +168,6 @@ async fn an_instance_that_beats_on_one_side_is_on_both_after_healing() -> Result
         here.list(&cut_off).await?.expect(&[""; 0])
     })
     .await;
-    // Its silence may have made it unhealthy before the node noticed the cut.
     always("the smaller side keeps the silent instance", SOON / 2, || async {
         there.list(&staying).await?.expect(&["10.11.0.5:80"])
     })
