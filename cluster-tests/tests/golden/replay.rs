@@ -27,6 +27,9 @@ use crate::udp::{self, Ports};
 /// Time for a server to notice a closed connection.
 const SETTLED_WITHIN: Duration = Duration::from_secs(2);
 
+/// Time in cases that cannot be finished, after which a file is given up. Each of its hundreds of cases could wait for a hung node.
+const MOST_UNFINISHED: Duration = Duration::from_secs(120);
+
 /// In this case the recorder listened to A, and B was asked to move. So the whole time must pass.
 const LISTENED_WHOLE: &str = "A after count 2 without acks: both get a reset";
 
@@ -59,7 +62,7 @@ fn nodes(n_nodes: usize, clock: &NodeClock) -> ClusterBuilder {
 /// Returns the answers to all cases of a file, with the recorded ones. Calls `before_wait` before each case that waits.
 ///
 /// # Errors
-/// A client cannot be set up, or datagrams are left over.
+/// A client cannot be set up, too many cases hang, or datagrams are left over.
 pub(crate) async fn replay(
     file: &'static str,
     cases: Vec<Case>,
@@ -96,7 +99,7 @@ pub(crate) async fn replay(
         run.connection("A").await?;
         run.connection("B").await?;
     }
-    let mut out = Vec::new();
+    let (mut out, mut unfinished) = (Vec::new(), Duration::ZERO);
     for mut case in cases {
         if [file, case.name.as_str()] == BEFORE_OR_AFTER_CHECK[..2] {
             case.volatile.push(BEFORE_OR_AFTER_CHECK[2].into());
@@ -114,10 +117,20 @@ pub(crate) async fn replay(
         if !case.wait.is_zero() {
             run.clock.sleep(case.wait).await?;
         }
-        let comparison = run.case(&case).await.unwrap_or_else(|error| {
+        let began = Instant::now();
+        let comparison = match run.case(&case).await {
+            Ok(comparison) => comparison,
             // A case that could not be finished differs, and the others still count.
-            compare(&case, &json!({ "failed": format!("{error:#}") }))
-        });
+            Err(error) => {
+                unfinished += began.elapsed();
+                ensure!(
+                    unfinished < MOST_UNFINISHED,
+                    "given up at {}: {error:#}",
+                    case.name
+                );
+                compare(&case, &json!({ "failed": format!("{error:#}") }))
+            }
+        };
         out.push((case, comparison));
     }
     let left_over = run.ports.left_over();
