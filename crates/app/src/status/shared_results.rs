@@ -16,8 +16,8 @@ const CAPACITY: usize = 64;
 /// Number of things below which a scan is so cheap that each caller gets a new one.
 const FEW: usize = 2_000;
 
-/// Cache lifetime per scanned item, so that costly scans are cached longer. Reading one takes about 2 µs.
-const LIFE_EACH: Duration = Duration::from_micros(50);
+/// A result is shared for this multiple of the time of its scan, so that scans take a bounded share of any machine.
+const TTL_FACTOR: u32 = 25;
 
 /// Longest time for which a result is shared.
 const MAX_TTL: Duration = Duration::from_secs(5);
@@ -29,8 +29,12 @@ struct Entry<T> {
     /// An account that changes gets a new scope, so nobody shares a result by rights that have ended.
     scope: Scope,
     namespace: Option<String>,
+    result: Arc<OnceCell<Scanned<T>>>,
+}
+
+struct Scanned<T> {
+    value: T,
     until: Instant,
-    result: Arc<OnceCell<T>>,
 }
 
 impl<T> Default for SharedResults<T> {
@@ -51,19 +55,26 @@ impl<T: Clone> SharedResults<T> {
     ) -> T {
         let result = match n_things {
             ..FEW => Arc::default(),
-            _ => self.place(scope, namespace, n_things),
+            _ => self.place(scope, namespace),
         };
-        result.get_or_init(|| scan).await.clone()
+        let timed = async || {
+            let began = Instant::now();
+            let value = scan.await;
+            let ttl = began.elapsed().saturating_mul(TTL_FACTOR).min(MAX_TTL);
+            let until = Instant::now() + ttl;
+            Scanned { value, until }
+        };
+        result.get_or_init(timed).await.value.clone()
     }
 
-    fn place(&self, scope: &Scope, namespace: Option<&str>, n_things: usize) -> Arc<OnceCell<T>> {
+    fn place(&self, scope: &Scope, namespace: Option<&str>) -> Arc<OnceCell<Scanned<T>>> {
         let scope = if shows_all(scope) {
             &Scope::Everything
         } else {
             scope
         };
         let (mut entries, now) = (self.0.lock(), Instant::now());
-        entries.retain(|entry| now < entry.until);
+        entries.retain(|entry| entry.result.get().is_none_or(|scanned| now < scanned.until));
         let is_same =
             |entry: &&Entry<T>| entry.scope.is_same(scope) && entry.namespace.as_deref() == namespace;
         if let Some(entry) = entries.iter().find(is_same) {
@@ -72,12 +83,10 @@ impl<T: Clone> SharedResults<T> {
         if entries.len() >= CAPACITY {
             entries.remove(0);
         }
-        let life = LIFE_EACH.saturating_mul(n_things.try_into().unwrap_or(u32::MAX));
-        let result = Arc::<OnceCell<T>>::default();
+        let result = Arc::new(OnceCell::new());
         entries.push(Entry {
             scope: scope.clone(),
             namespace: namespace.map(str::to_owned),
-            until: now + life.min(MAX_TTL),
             result: result.clone(),
         });
         result
@@ -112,5 +121,25 @@ mod tests {
         assert_eq!(get(Scope::Everything, None, FEW - 1).await, 3);
         advance(MAX_TTL).await;
         assert_eq!(get(Scope::Everything, None, many).await, 4);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_scan_is_shared_while_it_runs_and_longer_afterwards_than_a_quick_one() {
+        let (shared, n_scans) = (SharedResults::default(), Cell::new(0));
+        let get = async |after: Duration, takes: Duration| {
+            sleep(after).await;
+            let scan = async {
+                sleep(takes).await;
+                n_scans.replace(n_scans.get() + 1)
+            };
+            shared.get(&Scope::Everything, None, FEW, scan).await
+        };
+        let (moment, quick, slow) = (Duration::from_millis(1), Duration::from_millis(4), 3 * MAX_TTL);
+        assert_eq!(get(Duration::ZERO, quick).await, 0);
+        assert_eq!(get(TTL_FACTOR * quick - moment, quick).await, 0);
+        let overlapping = [get(moment, slow), get(2 * MAX_TTL, slow)];
+        assert_eq!(join_all(overlapping).await, [1, 1]);
+        assert_eq!(get(MAX_TTL - moment, quick).await, 1);
+        assert_eq!(get(moment, quick).await, 2);
     }
 }
