@@ -187,12 +187,18 @@ impl SubscribersHere {
             return (services.into_iter().collect(), None);
         }
         let (mut services, mut total) = (Vec::new(), 0);
-        node.pushes.count_subscriptions(|service, counts| {
+        let mut add = |service: &ServiceKey, n_subscriptions| {
             if is_meant(service) {
                 services.push(service.clone());
-                total += counts.total;
+                total += n_subscriptions;
             }
-        });
+        };
+        match self.services.one() {
+            Some(service) => add(&service, node.pushes.n_subscriptions_to(&service)),
+            None => node
+                .pushes
+                .each_subscribed(|service, all| add(service, all.total())),
+        }
         (services, self.states.is_empty().then_some(total))
     }
 

@@ -17,31 +17,29 @@ use crate::status::{fallback_notes, pollers};
 pub(super) fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> LocalClients {
     let node = app.executor().node();
     let mut subscribed = Vec::new();
-    node.pushes.count_subscriptions(|service, counts| {
-        subscribed.extend((within.has(service) && scope.shows(service)).then(|| (service.clone(), counts)));
+    node.pushes.each_subscribed(|service, all| {
+        if within.has(service) && scope.shows(service) {
+            subscribed.push((service.clone(), all.total(), all.failing()));
+        }
     });
     let counted = |kind, subject, count| Problem {
         subject: Some(subject),
         count: Some(count),
         ..Problem::new(kind)
     };
-    let failing = subscribed.iter().filter(|(_, counts)| counts.failing > 0);
-    let failing = failing.map(|(service, counts)| {
-        counted(
-            ProblemKind::PushesFailing,
-            names::name_of(service),
-            counts.failing,
-        )
+    let failing = subscribed.iter().filter(|(.., n_failing)| *n_failing > 0);
+    let failing = failing.map(|(service, _, n_failing)| {
+        counted(ProblemKind::PushesFailing, names::name_of(service), *n_failing)
     });
     // The scan of the shared data finds no fault with a service that is unused, forgotten or was never there.
-    let missed = subscribed.iter().filter_map(|(service, counts)| {
+    let missed = subscribed.iter().filter_map(|(service, total, _)| {
         let status = node.registry().service(service).map(|found| found.status());
         let status = status.unwrap_or_default();
         let is_missed = status.rows.usable() == 0 && !is_down(&status) && !borrows(node, service);
         // Also here, so that these names take no places from others.
         (is_missed && dubbo::registered_name(node, service).is_none()).then(|| Problem {
             unregistered: !status.is_listed,
-            count: (!status.is_listed).then_some(counts.total),
+            count: (!status.is_listed).then_some(*total),
             ..no_healthy_instance(node, service)
         })
     });
@@ -77,7 +75,7 @@ pub(super) fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilte
         n_clients: Clients { node, scope, within }
             .all(&ClientFilter::default())
             .len(),
-        n_subscriptions: subscribed.iter().map(|(_, counts)| counts.total).sum(),
+        n_subscriptions: subscribed.iter().map(|(_, total, _)| total).sum(),
         notes: fallback_notes::borrowers(app.executor(), scope, within)
             .take(SENT_MAX)
             .collect(),

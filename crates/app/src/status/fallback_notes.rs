@@ -67,7 +67,7 @@ fn called_in_production(exec: &Executor) -> BTreeSet<ServiceKey> {
     }
     let mut called = node.fallbacks.recently_read();
     node.pushes
-        .count_subscriptions(|service, _| called.push(service.clone()));
+        .each_subscribed(|service, _| called.push(service.clone()));
     called
         .into_iter()
         .filter(|service| namespaces.contains(service.namespace()))

@@ -5,6 +5,7 @@ use rollcall_core::{Now, ServiceKey};
 use smol_str::SmolStr;
 
 use crate::pushes::Pushes;
+use crate::pushes::merging::Topic;
 use crate::pushes::subscriber_progress::LastPush;
 use crate::request::{ConnectionId, UdpTarget};
 
@@ -15,13 +16,22 @@ pub(crate) enum Recipient {
     Udp(UdpTarget),
 }
 
-/// Numbers of subscriptions to one service at this node.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct SubscriptionCounts {
-    /// All of them.
-    pub total: usize,
-    /// Those whose last push has failed.
-    pub failing: usize,
+/// The subscriptions to one service at this node.
+#[derive(Clone, Copy, Debug)]
+pub struct Subscriptions<'a>(&'a Topic);
+
+impl Subscriptions<'_> {
+    /// The number of all of them.
+    pub fn total(self) -> usize {
+        self.0.subscribers.len() + self.0.udp.len()
+    }
+
+    /// The number of those whose last push has failed. Reads each subscription.
+    pub fn failing(self) -> usize {
+        let connected = self.0.subscribers.iter().map(|s| &s.progress);
+        let all = connected.chain(self.0.udp.values().map(|s| &s.progress));
+        all.filter(|progress| progress.is_failing()).count()
+    }
 }
 
 impl Pushes {
@@ -50,15 +60,14 @@ impl Pushes {
     }
 
     /// Calls `visit` with each subscribed service, in no order. `visit` must not call the node.
-    pub fn count_subscriptions(&self, mut visit: impl FnMut(&ServiceKey, SubscriptionCounts)) {
-        self.topics.each(|service, topic| {
-            let connected = topic.subscribers.iter().map(|s| &s.progress);
-            let all = connected.chain(topic.udp.values().map(|s| &s.progress));
-            let counts = SubscriptionCounts {
-                total: topic.subscribers.len() + topic.udp.len(),
-                failing: all.filter(|progress| progress.is_failing()).count(),
-            };
-            visit(service, counts);
-        });
+    pub fn each_subscribed(&self, mut visit: impl FnMut(&ServiceKey, Subscriptions<'_>)) {
+        self.topics
+            .each(|service, topic| visit(service, Subscriptions(topic)));
+    }
+
+    /// The number of subscriptions to a service.
+    pub fn n_subscriptions_to(&self, service: &ServiceKey) -> usize {
+        let topic = self.topics.get(service);
+        topic.map_or(0, |topic| Subscriptions(&topic.lock()).total())
     }
 }

@@ -33,7 +33,7 @@ use crate::context::NodeContext;
 use crate::fallbacks::Fallbacks;
 use crate::lists::Lists;
 use crate::operators::switches::Switches;
-pub use crate::pushes::last_pushes::SubscriptionCounts;
+pub use crate::pushes::last_pushes::Subscriptions;
 use crate::pushes::latencies::{PushCosts, PushWay, RecentCosts};
 use crate::pushes::merging::Topics;
 pub use crate::pushes::subscriber_progress::{LastPush, PushState};
