@@ -18,23 +18,32 @@ const FULL_LOAD: usize = 8;
 
 /// The same for all texts that [`host::is_same`] takes for one address.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct AddressHash(u64);
+pub(crate) struct AddressHash {
+    /// Chooses the word of a filter.
+    position: u32,
+    /// Its bits in that word.
+    bits: u64,
+}
 
 impl AddressHash {
     pub(crate) fn of(address: &str) -> Self {
         let ipv6 = address.contains(':').then(|| host::ip_of(address)).flatten();
-        AddressHash(match ipv6 {
+        let hash = match ipv6 {
             Some(IpAddr::V6(ip)) => xxh3_64(&ip.octets()),
             Some(IpAddr::V4(mapped)) => xxh3_64(mapped.to_string().as_bytes()),
             None => xxh3_64(address.as_bytes()),
-        })
+        };
+        let bit = |shift: u32| 1 << ((hash >> shift) & 63);
+        AddressHash {
+            position: (hash >> 32) as u32,
+            bits: bit(0) | bit(6) | bit(12) | bit(18),
+        }
     }
 
     /// Its word among `n_words`, and its bits in that word.
     fn place(self, n_words: usize) -> (usize, u64) {
-        let bit = |shift: u32| 1 << ((self.0 >> shift) & 63);
-        let word = ((self.0 >> 32) * n_words as u64) >> 32;
-        (word as usize, bit(0) | bit(6) | bit(12) | bit(18))
+        let word = (u64::from(self.position) * n_words as u64) >> 32;
+        (word as usize, self.bits)
     }
 }
 

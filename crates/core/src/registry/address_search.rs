@@ -12,20 +12,20 @@ impl ServiceTable {
     /// All services with a row at this IP address or host name, in any spelling, and a few others. Sorted.
     pub fn maybe_at(&self, address: &str) -> Vec<Arc<Service>> {
         let address = AddressHash::of(address);
-        self.candidates(&|rows| rows.addresses.may_have(address))
+        self.candidates(|rows| rows.addresses.may_have(address))
     }
 
     /// The same for an IP address, with all services that have it as a part of any metadata.
     pub fn maybe_mentioning(&self, ip: &str) -> Vec<Arc<Service>> {
         let address = AddressHash::of(ip);
-        self.candidates(&|rows| {
+        self.candidates(|rows| {
             rows.addresses.may_have(address)
                 || rows.addresses.may_have_address_in_metadata()
                 || !rows.overrides.is_empty()
         })
     }
 
-    fn candidates(&self, may_match: &dyn Fn(&Rows) -> bool) -> Vec<Arc<Service>> {
+    fn candidates(&self, may_match: impl Fn(&Rows) -> bool) -> Vec<Arc<Service>> {
         // A wait for a busy service would block its whole shard. A mask can keep a row in the list that the filter has lost.
         let is_candidate = |service: &&Arc<Service>| {
             let rows = service.rows.try_lock();

@@ -61,9 +61,8 @@ impl Registry {
                 own_instances += n_rows_of_owner;
                 own_beating.extend(addresses.iter().copied());
             }
-            let is_busier =
-                |Reverse((n, key)): &Reverse<(u64, ServiceKey)>| (n_changes, &service.key) > (*n, key);
-            if busiest.len() < N_BUSIEST || busiest.peek().is_some_and(is_busier) {
+            // Most services have few changes, so a comparison of names on each tie would cost as much as the counting.
+            if busiest.len() < N_BUSIEST || busiest.peek().is_some_and(|Reverse((n, _))| n_changes > *n) {
                 busiest.push(Reverse((n_changes, service.key.clone())));
             }
             if busiest.len() > N_BUSIEST {

@@ -31,8 +31,11 @@ impl ServiceTable {
 
     /// Calls `visit` with each service, listed or not, in no order. Much faster than a walk through the catalogue.
     pub fn each(&self, mut visit: impl FnMut(&Arc<Service>)) {
-        for bucket in 0..self.shards.len() {
-            self.unsorted_in_bucket(bucket).iter().for_each(&mut visit);
+        let mut services = Vec::new();
+        for shard in &self.shards {
+            // `visit` may wait for a service, and must not block its whole shard meanwhile.
+            services.extend(shard.read().values().cloned());
+            services.drain(..).for_each(|service| visit(&service));
         }
     }
 
