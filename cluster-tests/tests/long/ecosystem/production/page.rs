@@ -11,6 +11,7 @@ use cluster_tests::binary;
 const STAND_INS: &str = r#"
 apt() { mkdir etc; }
 systemctl() { :; }
+runuser() { [ "$1 $2 $3" = "-u rollcall --" ]; "${@:4}"; }
 kubectl() {
     if [ "$1 $2" = "apply -f" ]; then cp "$3" applied.yaml; return; fi
     [ "$1 $2 $3" = "create secret generic" ]
