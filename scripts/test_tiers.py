@@ -97,7 +97,8 @@ def test_extended_replaces_the_default_run_and_has_one_set_of_features(run):
 
 def test_extended_runs_each_test_program_that_it_builds(run):
     _, _, calls = run("test.sh", "extended", failing="nothing")
-    named = {name for call in calls if call.startswith("test") and "--exact" not in call for name in re.findall(r"--test.(\w+)", call)}
+    whole = " ".join(call for call in calls if call.startswith("test") and "--exact" not in call)
+    named = set(re.findall(r"--test.(\w+)", whole))
     files = [path for folder in ("crates/*", "cluster-tests") for path in ROOT.glob(f"{folder}/tests/*")]
     programs = {path.stem for path in files if path.suffix == ".rs" or (path / "main.rs").exists()}
     manifest = tomllib.loads((ROOT / "cluster-tests/Cargo.toml").read_text())
