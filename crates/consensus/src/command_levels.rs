@@ -16,9 +16,9 @@ use crate::raft_types::NodeId;
 
 /// The level of the previous release. Older members are refused, so commands up to this level wait for nobody, whatever the file
 /// says of a member that is down.
-pub(crate) const OLDEST: u8 = 11;
+pub(crate) const OLDEST: u8 = 12;
 /// The highest level that this version knows.
-pub(crate) const KNOWN: u8 = 12;
+pub(crate) const KNOWN: u8 = 13;
 
 /// Levels by member.
 pub(crate) type Levels = BTreeMap<NodeId, u8>;
