@@ -159,7 +159,7 @@ impl Step {
             // A restored cluster must not write to the Nacos of another.
             Part::Bridge => None,
             // A backup has the present state, and not what has led to it.
-            Part::History | Part::Notices | Part::ClosedProposals => None,
+            Part::History | Part::Notices | Part::ClosedProposals | Part::Restores => None,
         }
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn store_digests(application: &Application) -> BTreeMap<String, u64> 
             Part::Instances => {} // The digests of services cover them.
             // Released members have these without a digest, and would seem to differ.
             Part::Bridge | Part::Proposals | Part::ClosedProposals | Part::Rollouts => {}
-            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines | Part::Restores => {} // Not in memory.
         }
     }
     digests

@@ -135,7 +135,7 @@ fn begin_reload(app: &Application, node: &Node) {
             Part::ClosedProposals => {} // Together with the open ones.
             Part::Secrets => {}         // `secrets::follow` reloads the vault.
             Part::Bridge => {}          // Its one row is replaced, and never removed.
-            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines | Part::Restores => {} // Not in memory.
         }
     }
 }
@@ -163,7 +163,7 @@ fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
             Part::ClosedProposals => {} // Together with the open ones.
             Part::Secrets => {}         // `secrets::follow` reloads the vault.
             Part::Bridge => {}          // Its one row is replaced, and never removed.
-            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines | Part::Restores => {} // Not in memory.
         }
     }
 }

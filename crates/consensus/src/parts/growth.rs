@@ -35,7 +35,8 @@ impl Command {
             | Command::Webhooks(_)
             | Command::Baselines(_)
             | Command::Fallbacks(_)
-            | Command::Sites(_) => false,
+            | Command::Sites(_)
+            | Command::Restores(_) => false,
         }
     }
 }

@@ -16,6 +16,7 @@ pub mod instances;
 pub mod mirrored_instances;
 pub mod notices;
 pub mod proposals;
+pub mod restores;
 pub mod rollouts;
 pub mod secrets;
 pub mod sites;
@@ -55,6 +56,8 @@ pub enum Command {
     Fallbacks(fallbacks::Command),
     /// Changes a site.
     Sites(sites::Command),
+    /// Notes a finished restore.
+    Restores(restores::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -82,6 +85,8 @@ pub enum Outcome {
     Fallbacks(fallbacks::Outcome),
     /// Of a site.
     Sites(sites::Outcome),
+    /// Of the note of a restore.
+    Restores(restores::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -153,6 +158,7 @@ part_commands! {
     secrets => Secrets,
     fallbacks => Fallbacks,
     sites => Sites,
+    restores => Restores,
 }
 
 impl From<proposals::ClosedCommand> for Command {
@@ -268,6 +274,7 @@ impl Command {
                 fallbacks::LEVEL
             }
             Command::Sites(sites::Command::Set(..) | sites::Command::Remove(_)) => sites::LEVEL,
+            Command::Restores(restores::Command::Note(_)) => restores::LEVEL,
             Command::Secrets(command) => match command {
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)
@@ -320,6 +327,7 @@ impl Command {
             },
             Command::Baselines(_) | Command::Secrets(_) | Command::Fallbacks(_) | Command::Sites(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
+            Command::Restores(_) => false,
         }
     }
 
@@ -342,6 +350,7 @@ impl Command {
             Command::Secrets(command) => Outcome::Secrets(command.apply(tables)),
             Command::Fallbacks(command) => Outcome::Fallbacks(command.apply(tables)),
             Command::Sites(command) => Outcome::Sites(command.apply(tables)),
+            Command::Restores(command) => Outcome::Restores(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -368,7 +377,7 @@ impl Change {
             Part::Fallbacks => fallbacks::Change::read(row).map(Change::Fallback),
             Part::Sites => sites::Change::read(row).map(Change::Site),
             Part::Notices => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
-            Part::Webhooks | Part::Baselines => None,
+            Part::Webhooks | Part::Baselines | Part::Restores => None,
         }
     }
 }

@@ -36,6 +36,8 @@ pub enum Part {
     Fallbacks,
     /// Other clusters whose lists are read.
     Sites,
+    /// The backups that were restored.
+    Restores,
 }
 
 /// What the readers of [`Changes`](crate::Changes) learn of a table.
@@ -87,6 +89,7 @@ tables! {
     CHANGE_SETS = 25, Part::History, FeedMode::Changes;
     ROLLOUTS_OF_SETS = 26, Part::Rollouts, FeedMode::All;
     OPEN_ROLLOUT_OF = 27, Part::Rollouts, FeedMode::Nothing;
+    RESTORES = 28, Part::Restores, FeedMode::Nothing;
 }
 
 impl Part {
@@ -117,6 +120,7 @@ impl Part {
             Part::Secrets => "secrets",
             Part::Fallbacks => "fallback rules",
             Part::Sites => "sites",
+            Part::Restores => "restores",
         }
     }
 

@@ -40,6 +40,11 @@ impl Contents {
         })
     }
 
+    /// The number of entries of the log that these contents have.
+    pub fn position(&self) -> u64 {
+        self.view.as_ref().map_or(0, |view| view.applied)
+    }
+
     /// Reads rows of this moment that [`Contents::next`] does not have, as [`Store::read`](crate::Store::read) does.
     ///
     /// # Errors

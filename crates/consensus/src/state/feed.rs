@@ -167,7 +167,7 @@ enum Step {
 /// All rows of one moment.
 pub(super) struct View {
     rows: Moment,
-    applied: u64,
+    pub(super) applied: u64,
 }
 
 impl View {

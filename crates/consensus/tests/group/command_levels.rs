@@ -1,13 +1,13 @@
 //! A new command is written only when every member has said that it can apply it. Members of old releases are refused.
 
-use rollcall_consensus::parts::configurations as part;
+use rollcall_consensus::parts::restores::{self, StorePosition};
 use rollcall_consensus::{MemberStatus, OldRelease, Role, StoreError, StoreProblem};
 
 use crate::net::{Cluster, put};
 
 /// The levels of the previous release and of this one.
-const OLD: u8 = 11;
-const NEW: u8 = 12;
+const OLD: u8 = 12;
+const NEW: u8 = 13;
 
 /// Waits until node 0 has heard these levels of the others, and has saved them.
 async fn knows(cluster: &Cluster, levels: &[u8]) {
@@ -19,8 +19,9 @@ async fn write_newest(cluster: &Cluster, levels: &[u8]) -> Result<(), StoreError
     knows(cluster, levels).await;
     put(&cluster.store(0), "older levels are always written", b"").await;
     assert_eq!(cluster.store(0).check_level(OLD), Ok(()));
-    let command = rollcall_consensus::Command::from(part::Command::Mark(Vec::new()));
-    cluster.store(0).write(command).await.map(drop)
+    let (store, position) = (1, 1);
+    let command = restores::Command::Note(StorePosition { store, position });
+    cluster.store(0).execute(command).await.map(drop)
 }
 
 fn refused() -> Result<(), StoreError> {
