@@ -42,5 +42,5 @@ HEALTHCHECK --interval=5s --timeout=5s --start-period=30s CMD ["/usr/bin/rollcal
 ENTRYPOINT ["/usr/bin/rollcall"]
 LABEL org.opencontainers.image.title="Rollcall" \
       org.opencontainers.image.description="A clustered service registry for clients of Nacos" \
-      org.opencontainers.image.version="0.9.0" \
+      org.opencontainers.image.version="0.10.0" \
       org.opencontainers.image.licenses="Apache-2.0"

@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   podSelector:
     matchLabels:
@@ -51,7 +51,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   maxUnavailable: 1
   # A node that does not serve anyway must not keep a machine from being emptied.
@@ -71,7 +71,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 data:
   rollcall.toml: |
     audit_size = "43MiB"
@@ -93,7 +93,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   annotations:
     # Tells a new installation how many members the store on the volumes has.
     helm.sh/resource-policy: keep
@@ -113,7 +113,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   type: ClusterIP
   selector:
@@ -134,7 +134,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/component: members
 spec:
   clusterIP: None
@@ -157,7 +157,7 @@ metadata:
   labels:
     app.kubernetes.io/name: rollcall
     app.kubernetes.io/instance: rollcall
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   replicas: 3
   serviceName: rollcall-members
@@ -208,7 +208,7 @@ spec:
                     app.kubernetes.io/instance: rollcall
       containers:
         - name: rollcall
-          image: rollcall:0.9.0
+          image: rollcall:0.10.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
