@@ -63,6 +63,8 @@ mod restored_volumes;
 mod security;
 mod service_names;
 mod settings;
+#[cfg(feature = "extended")]
+mod slow_disks;
 mod store;
 mod store_accidents;
 #[cfg(feature = "full")]

@@ -402,7 +402,7 @@ async fn with_two_stores_in_a_cluster_nobody_hears_that_a_text_is_missing() -> R
 
 #[cfg(feature = "full")]
 #[tokio::test]
-async fn status_names_the_disks_that_are_too_slow_for_an_election() -> Result<()> {
+async fn status_names_slow_disks() -> Result<()> {
     let cluster = Cluster::builder(3).disk(0).disk(1).disk(2).start().await;
     cluster.all_vote().await;
     let delay = |millis| {

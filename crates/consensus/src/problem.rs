@@ -110,7 +110,9 @@ pub enum StoreProblem {
          store. Save a backup there, and follow \"The replicas differ\" in docs/operate/recovery.md"
     )]
     LogConflict { own: String },
-    #[error("{own} has a slow disk: its last fsyncs took 450 ms or more, and elections fail from 500 ms on")]
+    #[error(
+        "{own} has a slow disk: its last fsyncs took 200 ms or more, so writes are slow, and an election may fail"
+    )]
     SlowDisk { own: String },
     #[error(transparent)]
     NoSpace(DiskShortage),
@@ -128,7 +130,7 @@ pub enum StoreProblemKind {
     NoLeader,
     /// The replicas have different data.
     Diverged,
-    /// The disk of the node is too slow for an election.
+    /// The fsyncs of the node take long.
     SlowDisk,
     /// Anything else, and the kinds of later releases.
     #[serde(other)]

@@ -18,6 +18,7 @@ use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::local_faults::LocalFaults;
+use crate::log::RaftLog;
 use crate::messages::{Appended, RpcRequest, RpcResponse, SnapshotPiece};
 use crate::progress::Progress;
 use crate::raft_peers::{AskError, RaftPeers};
@@ -54,6 +55,7 @@ type Response = AppendResult<Types>;
 #[derive(Clone)]
 pub(crate) struct Replication {
     pub(crate) peers: RaftPeers,
+    pub(crate) log: RaftLog,
     pub(crate) state: RaftState,
     pub(crate) faults: LocalFaults,
     pub(crate) progress: Progress,
@@ -102,7 +104,8 @@ impl Link {
     /// Asks what only a leader asks. Each such message renews the lease of the leader, during which nobody else can be
     /// elected. So a node that must not lead sends none, for whatever reason openraft wants to.
     async fn ask_as_leader(&self, request: RpcRequest, limit: Duration) -> Result<RpcResponse, AskError> {
-        if self.shared.leaving.load(Ordering::Relaxed) > 0 || self.shared.faults.is_stuck() {
+        let shared = &self.shared;
+        if shared.leaving.load(Ordering::Relaxed) > 0 || shared.faults.is_stuck() || shared.log.lags() {
             return Err(AskError::Unreachable("this node gives up the lead".into()));
         }
         self.ask(request, limit).await

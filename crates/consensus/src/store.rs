@@ -1,5 +1,6 @@
 //! What the rest of the program calls.
 
+mod disk;
 mod starting;
 
 use std::borrow::Borrow;
@@ -21,7 +22,6 @@ use tracing::info;
 use crate::catching_up::CatchingUp;
 use crate::configured_members::ConfiguredMembers;
 use crate::damage::OpenError;
-use crate::disk_guard;
 use crate::error::{Failure, ReadError, StoreError};
 use crate::local_faults::LocalFaults;
 use crate::membership::MembershipError;
@@ -130,6 +130,7 @@ impl Store {
                     settings.cluster.clone(),
                     identity_state,
                 ),
+                log: log.clone(),
                 state: state.clone(),
                 faults,
                 progress: Progress::default(),
@@ -366,12 +367,6 @@ impl Store {
         }
     }
 
-    /// The bytes that the disk of this node lacks for further data and a snapshot of them. 0 if the system does not say.
-    pub fn lacking_disk_bytes(&self) -> u64 {
-        self.running()
-            .map_or(0, |running| disk_guard::own_lacking(&running.node))
-    }
-
     /// The state of the store, for operators.
     pub fn status(&self) -> Status {
         match self.0.running.get() {
@@ -454,6 +449,7 @@ impl Store {
             let mut tasks = std::mem::take(&mut *running.tasks.lock());
             tasks.shutdown().await;
             let _ = running.node.raft.shutdown().await; // Fails only when a task has panicked, which is in the log.
+            running.node.log.close().await;
             running.node.state.close().await;
         })
     }

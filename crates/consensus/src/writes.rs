@@ -20,9 +20,9 @@
 //! 2.4 s, the client gets `StoreError::NoLeader` although the write is stored. So that error does not mean that nothing
 //! has changed.
 //!
-//! At most two batches of writes of this node are under way at a time. Writes that come meanwhile share the next entry
-//! of the log, and so one fsync of each disk. A write that does not fit into an entry of 256 KiB travels in pieces, so
-//! that it does not hold up the heartbeats of the leader, and gets more time while it makes progress.
+//! Two batches of writes of this node are under way at a time, and more only if these are slow. Writes that come meanwhile
+//! share the next entry of the log. A write that does not fit into an entry of 256 KiB travels in pieces, so that it does
+//! not hold up the heartbeats of the leader, and gets more time while it makes progress.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -35,7 +35,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use openraft::errors::{ClientWriteError, RaftError};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
 use crate::disk_guard;
 use crate::error::StoreError;
@@ -60,6 +60,10 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(25);
 const QUEUE: usize = 10_000;
 /// Number of entries that are under way at a time. Writes that come meanwhile share the next one.
 const UNDER_WAY: usize = 2;
+/// Time after which a further one begins all the same. On a slow disk it joins the next fsync, and need not wait for a third.
+const BATCH_DELAY: Duration = Duration::from_millis(100);
+/// Largest number of entries that are under way then.
+const MAX_UNDER_WAY: usize = 8;
 /// Largest number of bytes of large writes that wait.
 const LARGE: usize = 64 << 20;
 /// Number of pieces of a large write that are under way at a time.
@@ -311,12 +315,23 @@ async fn run(node: Arc<RaftNode>, mut queue: mpsc::Receiver<Waiting>) {
     // The batches are futures of this one task. Tasks of their own would begin in any order, and so would the writes of
     // one import.
     let (mut under_way, mut left_over) = (FuturesUnordered::new(), None);
+    let mut last_begun = Instant::now();
     loop {
+        let n_under_way = under_way.len();
+        let next = async {
+            if n_under_way >= UNDER_WAY {
+                sleep_until(last_begun + BATCH_DELAY).await;
+            }
+            next_batch(&mut queue, &mut left_over).await
+        };
         tokio::select! {
             biased;
             Some(()) = under_way.next() => {}
-            batch = next_batch(&mut queue, &mut left_over), if under_way.len() < UNDER_WAY => match batch {
-                Some(batch) => under_way.push(send(&node, batch)),
+            batch = next, if n_under_way < MAX_UNDER_WAY => match batch {
+                Some(batch) => {
+                    last_begun = Instant::now();
+                    under_way.push(send(&node, batch));
+                }
                 None => return,
             },
         }

@@ -164,7 +164,7 @@ pub enum ProblemKind {
     NodeImpaired,
     /// The member has other persistent data than another one. `message` names both and the parts, or says that the leader lacks writes.
     ReplicasDiffer,
-    /// The disk of the member is too slow for elections of the replicated store.
+    /// The disk of the member is so slow that elections of the replicated store may fail.
     DiskSlow,
     /// The replicated store has the problem in `message` with the member.
     Store,

@@ -38,10 +38,15 @@ pub fn measure_capacity(app: Application) -> BoxFuture<'static, ()> {
         limits: limits(&app, 0),
         ..Capacity::default()
     }));
-    let shown = latest.clone();
-    app.executor()
-        .sources()
-        .add(move |_, out| shown.lock().metrics(out));
+    let (shown, store) = (latest.clone(), app.store().clone());
+    app.executor().sources().add(move |_, out| {
+        shown.lock().metrics(out);
+        out.extend([Family::single(
+            "rollcall_replicated_log_unsynced_bytes",
+            "Size of the entries of the replicated store that wait for an fsync. At most 64 MiB",
+            Value::Gauge(store.unsynced_log_bytes() as f64),
+        )]);
+    });
     Box::pin(async move {
         loop {
             sleep(PERIOD).await;

@@ -81,11 +81,6 @@ impl Files {
         last.file.sync_all()
     }
 
-    /// True when the next frame belongs into a new file.
-    pub(crate) fn is_full(&self) -> bool {
-        self.files.last().is_none_or(|last| last.length >= FILE_SIZE)
-    }
-
     /// Begins a new file with a frame for `head`.
     pub(crate) fn begin_file(&mut self, head: &[u8]) -> io::Result<()> {
         let number = self.files.last().map_or(1, |last| last.number + 1);
@@ -164,6 +159,11 @@ impl Files {
 }
 
 impl LogFile {
+    /// True when the next frame belongs into a new file.
+    pub(crate) fn is_full(&self) -> bool {
+        self.length >= FILE_SIZE
+    }
+
     /// Reads the body of the frame at `offset`. An error names the file.
     pub(crate) fn read(&self, offset: u64) -> io::Result<Vec<u8>> {
         self.read_frame(offset).map_err(|error| {

@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::io;
 
+use openraft::LogIdOptionExt;
+
 use super::files::{LogFile, Place};
 use super::record::{Record, ReplayError, position};
 use crate::raft_types::{Entry, Position, Vote, no_vote};
@@ -17,7 +19,7 @@ struct Slot {
     position: Position,
 }
 
-/// What the log holds. Only says what is on disk.
+/// What the log holds. All fields but `unsynced` say what is on disk.
 #[derive(Debug, Default)]
 pub(super) struct Index {
     pub(super) vote: Option<Vote>,
@@ -30,12 +32,16 @@ pub(super) struct Index {
     /// The newest entries, each with its size.
     cache: VecDeque<(Entry, usize)>,
     cache_size: usize,
+    /// The entries that wait for the disk.
+    unsynced: VecDeque<Entry>,
 }
 
 /// Entries that are to be read from files.
 pub(super) struct Reading {
     files: Vec<LogFile>,
     slots: Vec<Slot>,
+    /// Those that follow them, and are in no file yet.
+    unsynced: Vec<Entry>,
 }
 
 impl Index {
@@ -73,8 +79,18 @@ impl Index {
         (self.vote.unwrap_or_else(no_vote), self.purged)
     }
 
+    /// True when the next frame belongs into a new file.
+    pub(super) fn needs_new_file(&self) -> bool {
+        self.files.last().is_none_or(LogFile::is_full)
+    }
+
     /// Position of the last entry, also if it is removed.
     pub(super) fn last(&self) -> Option<Position> {
+        self.unsynced.back().map(position).or_else(|| self.last_synced())
+    }
+
+    /// The same for the entries on disk.
+    pub(super) fn last_synced(&self) -> Option<Position> {
         self.slots.back().map(|slot| slot.position).or(self.purged)
     }
 
@@ -109,10 +125,24 @@ impl Index {
         })
     }
 
-    /// Adds new entries, which have `size` bytes together.
-    pub(super) fn append(&mut self, place: Place, entries: Vec<Entry>, size: usize) {
-        let share = size / entries.len().max(1);
-        for entry in entries {
+    /// Adds entries that wait for the disk.
+    pub(super) fn append(&mut self, entries: &[Entry]) {
+        self.unsynced.extend(entries.iter().cloned());
+    }
+
+    /// Takes in the oldest record that has waited. It has `size` bytes.
+    pub(super) fn note_synced(&mut self, place: Place, record: &Record, size: usize) {
+        match record {
+            Record::Vote(vote) => self.vote = Some(*vote),
+            Record::Entries(entries) => self.place(place, entries.len(), size),
+            Record::Truncate(since) => self.truncate(*since),
+            Record::Purge(upto) => self.purge(*upto),
+        }
+    }
+
+    fn place(&mut self, place: Place, n_entries: usize, size: usize) {
+        let share = size / n_entries.max(1);
+        for entry in self.unsynced.drain(..n_entries) {
             let position = position(&entry);
             self.slots.push_back(Slot { place, position });
             self.cache.push_back((entry, share));
@@ -126,7 +156,7 @@ impl Index {
     }
 
     /// Removes the entries from `since` on.
-    pub(super) fn truncate(&mut self, since: u64) {
+    fn truncate(&mut self, since: u64) {
         while self
             .slots
             .pop_back_if(|slot| slot.position.index >= since)
@@ -138,7 +168,7 @@ impl Index {
     }
 
     /// Removes the entries up to `upto`.
-    pub(super) fn purge(&mut self, upto: Position) {
+    fn purge(&mut self, upto: Position) {
         self.purged = self.purged.max(Some(upto));
         while self
             .slots
@@ -160,6 +190,14 @@ impl Index {
 
     /// The entries with an index in `[start, end)`, if all of them are in memory; else what is needed to read them.
     pub(super) fn entries(&self, start: u64, end: u64) -> Result<Vec<Entry>, Reading> {
+        let unsynced = self
+            .unsynced
+            .iter()
+            .skip_while(|entry| entry.log_id.index < start);
+        let unsynced = unsynced.take_while(|entry| entry.log_id.index < end).cloned();
+        if start >= self.last_synced().next_index() {
+            return Ok(unsynced.collect());
+        }
         let first = self.cache.front().map(|(entry, _)| entry.log_id.index);
         if let Some(first) = first
             && first <= start
@@ -169,6 +207,7 @@ impl Index {
             return Ok(cached
                 .take_while(|entry| entry.log_id.index < end)
                 .cloned()
+                .chain(unsynced)
                 .collect());
         }
         let first = self.slots.front().map_or(0, |slot| slot.position.index);
@@ -187,6 +226,7 @@ impl Index {
         Err(Reading {
             files: files.cloned().collect(),
             slots,
+            unsynced: unsynced.collect(),
         })
     }
 }
@@ -199,7 +239,7 @@ impl Reading {
         for slot in self.slots {
             if frame.as_ref().is_none_or(|(place, _)| *place != slot.place) {
                 if size >= limit {
-                    break;
+                    return Ok(found);
                 }
                 let file = self.files.iter().find(|file| file.number == slot.place.file);
                 let body = file.ok_or_else(|| io::Error::other("a file of the log is gone"))?;
@@ -214,6 +254,7 @@ impl Reading {
             let entry = entries.find(|entry| position(entry) == slot.position);
             found.push(entry.ok_or_else(|| io::Error::other("an entry of the log is gone"))?);
         }
+        found.extend(self.unsynced);
         Ok(found)
     }
 }

@@ -6,7 +6,8 @@
 //! | `record.rs` | the records in these files |
 //! | `index.rs` | where each entry is; the newest entries are in memory |
 //! | `committed.rs` | how much of the log is committed |
-//! | `slow_writes.rs` | whether the disk is too slow for an election |
+//! | `slow_writes.rs` | whether the disk is slow |
+//! | `writer.rs` | the queue of records, and the task that writes and syncs them |
 //! | `raft_log.rs` | the log as openraft wants it |
 
 mod committed;
@@ -15,16 +16,15 @@ mod index;
 mod raft_log;
 mod record;
 mod slow_writes;
+mod writer;
 
-use std::io;
 use std::path::Path;
 
-use self::files::{Files, Place};
+use self::files::Files;
 use self::index::Index;
 pub(crate) use self::raft_log::RaftLog;
 use self::record::Record;
 use crate::damage::OpenError;
-use crate::raft_types::{Position, Vote};
 
 /// Opens the log in `dir`.
 fn open(dir: &Path) -> Result<(Files, Index), OpenError> {
@@ -39,18 +39,6 @@ fn open(dir: &Path) -> Result<(Files, Index), OpenError> {
     Ok((files, index))
 }
 
-/// Writes `record`, and waits until the disk has it. Begins a new file when the last one is full: each file begins with
-/// the vote and the purged position, so that older files can go.
-fn write(files: &mut Files, index: (Vote, Option<Position>), record: &[u8]) -> io::Result<Place> {
-    if files.is_full() {
-        files.begin_file(&Record::Vote(index.0).encode()?)?;
-        if let Some(purged) = index.1 {
-            files.append(&Record::Purge(purged).encode()?)?;
-        }
-    }
-    files.append(record)
-}
-
 /// True when the bytes are a record.
 pub(crate) fn is_record(body: &[u8]) -> bool {
     postcard::from_bytes::<Record>(body).is_ok()
@@ -62,7 +50,7 @@ pub(crate) fn sample_records() -> Vec<Vec<u8>> {
     let entries = crate::formats_tests::entries();
     let first = record::position(&entries[0]);
     let records = [
-        Record::Vote(Vote::new(3, 7)),
+        Record::Vote(crate::raft_types::Vote::new(3, 7)),
         Record::Entries(entries),
         Record::Truncate(300),
         Record::Purge(first),

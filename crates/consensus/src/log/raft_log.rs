@@ -1,53 +1,42 @@
 //! The log as openraft wants it.
 //!
-//! openraft waits for each write, so there is one at a time; many writes of clients share one entry. Files are only
-//! touched in threads for blocking work. A write that fails is repeated until the disk takes it: this node then neither
-//! confirms nor leads anything, and the others go on without it.
+//! Entries and purges return when they are queued, so heartbeats never wait behind an fsync, and entries travel while the leader syncs
+//! them. Votes and truncations, which come only with an election, wait for the disk.
+//!
+//! The state gets only entries that this disk has. So no crash leaves it ahead of the log, which a start on a full disk could not mend.
 
 use std::fmt::Debug;
 use std::io;
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, Range, RangeBounds};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
+use futures_util::{Stream, TryFutureExt, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::RwLock;
 use rollcall_os::blocking_work::run_blocking;
 use tokio::sync::watch;
-use tokio::time::Instant;
-use tracing::error;
 
 use super::committed::Committed;
-use super::files::{Files, Place};
 use super::index::Index;
+use super::open;
 use super::record::Record;
-use super::slow_writes::SlowWrites;
-use super::{open, write};
+use super::writer::Writer;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::local_faults::LocalFaults;
 use crate::parts::{Command, configurations};
 use crate::raft_types::{Entry, NodeId, Position, Proposal, Types, Vote, fatal, no_vote, size_of};
 
-/// Pause after a failed write.
-const WRITE_BACKOFF: Duration = Duration::from_millis(500);
 /// Largest size of the entries that another member gets at a time, in bytes. One entry may be larger.
 const MESSAGE: usize = 512 << 10;
-/// Subject under which this file reports its faults.
-const SUBJECT: &str = "log";
 
 /// The log of this node. Clones are cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct RaftLog {
-    files: Arc<Mutex<Files>>,
     index: Arc<RwLock<Index>>,
-    committed: Arc<Committed>,
-    slow_writes: Arc<Mutex<SlowWrites>>,
-    /// Size of all files, in bytes.
-    size: Arc<AtomicU64>,
+    writer: Writer,
     /// Number of entries that the state has.
     applied: watch::Receiver<u64>,
     /// The directory of the whole store.
@@ -56,7 +45,7 @@ pub(crate) struct RaftLog {
 }
 
 impl RaftLog {
-    /// Opens the log in `dir`, or begins one. `applied` is the number of entries that the state has.
+    /// Opens the log in `dir`, or begins one. `applied` is the number of entries that the state has. Blocks, and needs a runtime.
     pub(crate) fn open(
         dir: &Path,
         applied: watch::Receiver<u64>,
@@ -81,12 +70,10 @@ impl RaftLog {
         if let Some(position) = committed.read() {
             index.note_committed(position);
         }
+        let index = Arc::new(RwLock::new(index));
         Ok(RaftLog {
-            slow_writes: Arc::default(),
-            size: Arc::new(AtomicU64::new(files.size())),
-            committed: Arc::new(committed),
-            files: Arc::new(Mutex::new(files)),
-            index: Arc::new(RwLock::new(index)),
+            writer: Writer::start(files, index.clone(), committed, faults.clone()),
+            index,
             applied,
             store_dir: dir.parent().unwrap_or(dir).into(),
             faults,
@@ -137,17 +124,32 @@ impl RaftLog {
 
     /// A path that no longer leads to its open file. Blocks.
     pub(crate) fn lost_file(&self) -> Option<PathBuf> {
-        self.files.lock().lost_file()
+        self.writer.lost_file()
     }
 
     /// Size of all files, in bytes.
     pub(crate) fn size(&self) -> u64 {
-        self.size.load(Ordering::Relaxed)
+        self.writer.size()
     }
 
-    /// True while the disk is too slow for an election.
+    /// Size of the records that wait for the disk, in bytes.
+    pub(crate) fn queued_bytes(&self) -> u64 {
+        self.writer.queued_bytes()
+    }
+
+    /// True while a write hangs that a majority of the other members has finished. One of them should lead then.
+    pub(crate) fn lags(&self) -> bool {
+        self.writer.lags()
+    }
+
+    /// Ends all writing. Call this when openraft has ended.
+    pub(crate) async fn close(&self) {
+        self.writer.close().await;
+    }
+
+    /// True while each write takes long.
     pub(crate) fn is_slow(&self) -> bool {
-        self.slow_writes.lock().is_slow()
+        self.writer.is_slow()
     }
 
     /// Turns an election that `own` has won into its mere vote. openraft would campaign at once, without a pre-vote and before the
@@ -178,47 +180,6 @@ impl RaftLog {
         proposed_with.is_none_or(|vote| Some(vote) >= index.vote) && index.contradicts(position)
     }
 
-    /// Writes a record. Repeats this until the disk has it.
-    async fn write(&self, record: &Record) -> io::Result<(Place, usize)> {
-        let body = Arc::new(record.encode()?);
-        let size = body.len();
-        self.faults.begin(SUBJECT);
-        loop {
-            let (files, index, body) = (self.files.clone(), self.index.clone(), body.clone());
-            let size_now = self.size.clone();
-            let work = move || {
-                let mut files = files.lock();
-                let n_files = files.all().len();
-                let head = index.read().head();
-                let place = write(&mut files, head, &body)?;
-                size_now.store(files.size(), Ordering::Relaxed);
-                if files.all().len() != n_files {
-                    index.write().files = files.all().to_vec();
-                }
-                io::Result::Ok(place)
-            };
-            let began = Instant::now();
-            let written = run_blocking(work).await;
-            match written.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
-                Ok(place) => {
-                    self.slow_writes.lock().note(began.elapsed());
-                    self.faults.clear(SUBJECT);
-                    self.faults.end(SUBJECT);
-                    return Ok((place, size));
-                }
-                Err(error) => {
-                    if self
-                        .faults
-                        .set(SUBJECT, format!("cannot write the log of the store: {error}"))
-                    {
-                        error!(%error, "cannot write the log of the store; persistent data cannot change until this works");
-                    }
-                    tokio::time::sleep(WRITE_BACKOFF).await;
-                }
-            }
-        }
-    }
-
     async fn read(&self, start: u64, end: u64, limit: usize) -> io::Result<Vec<Entry>> {
         let found = self.index.read().entries(start, end);
         match found {
@@ -237,22 +198,41 @@ impl RaftLog {
     }
 }
 
+fn indexes(range: &impl RangeBounds<u64>) -> Range<u64> {
+    let start = match range.start_bound() {
+        Bound::Included(start) => *start,
+        Bound::Excluded(start) => start.saturating_add(1),
+        Bound::Unbounded => 0,
+    };
+    let end = match range.end_bound() {
+        Bound::Included(end) => end.saturating_add(1),
+        Bound::Excluded(end) => *end,
+        Bound::Unbounded => u64::MAX,
+    };
+    start..end
+}
+
 impl RaftLogReader<Types> for RaftLog {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
     ) -> io::Result<Vec<Entry>> {
-        let start = match range.start_bound() {
-            Bound::Included(start) => *start,
-            Bound::Excluded(start) => start.saturating_add(1),
-            Bound::Unbounded => 0,
-        };
-        let end = match range.end_bound() {
-            Bound::Included(end) => end.saturating_add(1),
-            Bound::Excluded(end) => *end,
-            Bound::Unbounded => u64::MAX,
-        };
+        let Range { start, end } = indexes(&range);
         self.read(start, end, usize::MAX).await
+    }
+
+    /// openraft reads in this way what it applies.
+    async fn entries_stream<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: RB,
+    ) -> impl Stream<Item = io::Result<Entry>> + OptionalSend {
+        let Range { start, end } = indexes(&range);
+        let entries = async move {
+            self.writer.synced(end).await?;
+            let entries = self.read(start, end, usize::MAX).await?;
+            Ok(stream::iter(entries.into_iter().map(Ok)))
+        };
+        std::future::ready(entries.await).try_flatten_stream()
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
@@ -289,22 +269,18 @@ impl RaftLogStorage<Types> for RaftLog {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        self.write(&Record::Vote(*vote)).await?;
-        self.index.write().vote = Some(*vote);
-        Ok(())
+        self.writer.write(Record::Vote(*vote)).await
     }
 
     async fn save_committed(&mut self, committed: Option<Position>) -> io::Result<()> {
-        // The next start relies on this: the log has all entries up to the note.
-        if let Some(position) = committed.filter(|_| committed.next_index() <= self.last().next_index()) {
-            self.committed.note(position);
-            self.note_committed(position);
+        if let Some(position) = committed {
+            self.writer.commit(position);
         }
         Ok(())
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<Position>> {
-        Ok(self.committed.read())
+        Ok(self.writer.noted())
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> io::Result<()>
@@ -313,18 +289,12 @@ impl RaftLogStorage<Types> for RaftLog {
         I::IntoIter: OptionalSend,
     {
         let record = Record::Entries(entries.into_iter().collect());
-        let (place, size) = self.write(&record).await?;
-        if let Record::Entries(entries) = record {
-            self.index.write().append(place, entries, size);
-        }
-        callback.io_completed(Ok(()));
-        Ok(())
+        self.writer.push(record, callback).await
     }
 
     async fn truncate_after(&mut self, last: Option<Position>) -> io::Result<()> {
-        self.write(&Record::Truncate(last.next_index())).await?;
-        self.index.write().truncate(last.next_index());
-        Ok(())
+        // A snapshot may follow. No crash must leave it beside entries that contradict it.
+        self.writer.write(Record::Truncate(last.next_index())).await
     }
 
     async fn purge(&mut self, log_id: Position) -> io::Result<()> {
@@ -334,17 +304,6 @@ impl RaftLogStorage<Types> for RaftLog {
             _ = self.applied.wait_for(|applied| *applied > log_id.index) => {}
             failure = self.faults.failed() => return Err(fatal(failure)),
         }
-        self.write(&Record::Purge(log_id)).await?;
-        let (files, index, size) = (self.files.clone(), self.index.clone(), self.size.clone());
-        index.write().purge(log_id);
-        let remove = move || {
-            let needed = index.read().first_needed_file();
-            let mut files = files.lock();
-            files.remove_before(needed);
-            size.store(files.size(), Ordering::Relaxed);
-            index.write().files = files.all().to_vec();
-        };
-        let _ = run_blocking(remove).await; // Files that stay are removed the next time.
-        Ok(())
+        self.writer.push(Record::Purge(log_id), IOFlushed::noop()).await
     }
 }

@@ -1,11 +1,11 @@
-//! Notices a disk that works, but is too slow for an election.
+//! Notices a disk that works, but so slowly that writes and elections suffer.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// A voter must fsync its vote and respond within 500 ms, and the network needs some of that time.
-const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(450);
+/// An election takes three fsyncs in a row, so from here on it nears the election timeout.
+const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(200);
 /// Number of slow writes in a row after which the disk counts as slow.
 const N_SLOW: u8 = 3;
 /// Time after which a slow write says nothing about the disk any more.
@@ -42,7 +42,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_disk_is_slow_after_three_slow_writes_in_a_row_until_a_fast_one_or_a_pause() {
         let mut writes = SlowWrites::default();
-        let verdicts = [550, 550, 550, 400, 550, 550, 600].map(|millis| {
+        let verdicts = [250, 250, 250, 150, 250, 200, 600].map(|millis| {
             writes.note(Duration::from_millis(millis));
             writes.is_slow()
         });

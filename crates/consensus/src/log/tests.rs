@@ -1,13 +1,17 @@
 //! The log against a list in memory, with a new start at any moment.
 
 use std::path::Path;
+use std::time::Duration;
 
-use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
+use futures_util::{FutureExt, TryStreamExt};
+use openraft::storage::{IOFlushed, RaftLogStorage, RaftLogStorageExt};
 use openraft::vote::leader_id_adv::CommittedLeaderId;
 use openraft::{EntryPayload, RaftLogReader};
 use proptest::prelude::*;
 
 use super::RaftLog;
+use super::files::Files;
+use super::record::Record;
 use crate::local_faults::LocalFaults;
 use crate::raft_types::{Entry, Piece, Position, Proposal, Vote, WriteId, no_vote};
 
@@ -62,6 +66,12 @@ fn open(dir: &Path) -> RaftLog {
     .unwrap()
 }
 
+async fn until_synced(log: &RaftLog) {
+    while log.queued_bytes() > 0 {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+}
+
 async fn run(steps: Vec<Step>) {
     let dir = tempfile::tempdir().unwrap();
     let mut log = open(dir.path());
@@ -70,7 +80,7 @@ async fn run(steps: Vec<Step>) {
         match step {
             Step::Append { n_entries, size } => {
                 let new: Vec<Entry> = (next..next + n_entries).map(|index| entry(index, size)).collect();
-                log.blocking_append(new.clone()).await.unwrap();
+                log.append(new.clone(), IOFlushed::noop()).await.unwrap();
                 entries.extend(new);
                 next += n_entries;
             }
@@ -84,6 +94,7 @@ async fn run(steps: Vec<Step>) {
             Step::Purge(at) if !entries.is_empty() => {
                 let at = at.index(entries.len());
                 log.purge(entries[at].log_id).await.unwrap();
+                until_synced(&log).await;
                 entries.drain(..=at);
             }
             Step::Truncate(_) | Step::Purge(_) => {}
@@ -91,7 +102,10 @@ async fn run(steps: Vec<Step>) {
                 vote = Some(Vote::new(term, 1));
                 log.save_vote(&Vote::new(term, 1)).await.unwrap();
             }
-            Step::Restart => log = open(dir.path()),
+            Step::Restart => {
+                until_synced(&log).await;
+                log = open(dir.path());
+            }
         }
         assert_eq!(
             log.read_vote().await.unwrap().unwrap_or_else(no_vote),
@@ -131,6 +145,7 @@ async fn only_entries_that_exclude_committed_ones_are_a_conflict() {
     log.blocking_append(entries).await.unwrap();
     log.save_committed(Some(at(4, 4))).await.unwrap();
     log.purge(at(2, 1)).await.unwrap();
+    until_synced(&log).await;
     for log in [log, open(dir.path())] {
         for fitting in [
             at(1, 0),
@@ -148,4 +163,67 @@ async fn only_entries_that_exclude_committed_ones_are_a_conflict() {
             assert!(log.contradicts(other, None) && by(6) && !by(4), "{other}");
         }
     }
+}
+
+/// OA6-3. The writer cannot run before this task waits.
+#[tokio::test]
+async fn entries_can_be_sent_before_their_sync_but_are_neither_applied_nor_noted_as_committed() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = open(dir.path());
+    let entries = Vec::from_iter((0..3).map(|index| entry(index, 10)));
+    for entry in entries.clone() {
+        let appended = log.append([entry], IOFlushed::noop()).now_or_never();
+        appended.unwrap().unwrap();
+    }
+    let sent = log.limited_get_log_entries(0, 3).now_or_never();
+    assert_eq!(sent.unwrap().unwrap(), entries);
+    log.save_committed(Some(position(1))).await.unwrap();
+    assert_eq!(log.read_committed().await.unwrap(), None);
+    assert!(log.entries_stream(0..2).now_or_never().is_none());
+
+    let applied: Vec<_> = log.entries_stream(0..2).await.try_collect().await.unwrap();
+    assert_eq!(applied, entries[..2]);
+    assert_eq!(
+        open(dir.path()).read_committed().await.unwrap(),
+        Some(position(1))
+    );
+}
+
+/// OA6-3
+#[tokio::test]
+async fn waiting_entries_share_a_frame_and_other_records_keep_their_place() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = open(dir.path());
+    for index in 0..5 {
+        log.append([entry(index, 10)], IOFlushed::noop()).await.unwrap();
+        if index == 2 {
+            log.purge(position(0)).await.unwrap();
+        }
+    }
+    log.truncate_after(Some(position(3))).await.unwrap();
+    let mut frames = Vec::new();
+    let read = Files::open(dir.path(), |_, body| {
+        frames.push(match postcard::from_bytes(body)? {
+            Record::Vote(_) => "vote".into(),
+            Record::Entries(entries) => format!("{} entries", entries.len()),
+            Record::Truncate(_) => "truncation".into(),
+            Record::Purge(_) => "purge".into(),
+        });
+        Ok(())
+    });
+    read.unwrap();
+    assert_eq!(frames, ["vote", "3 entries", "purge", "2 entries", "truncation"]);
+}
+
+#[tokio::test]
+async fn an_append_waits_while_the_queue_is_full() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut log, mut large) = (open(dir.path()), entry(0, 1 << 20));
+    let mut is_taken = |index| {
+        large.log_id = position(index);
+        let appended = log.append([large.clone()], IOFlushed::noop());
+        appended.now_or_never().is_some()
+    };
+    assert_eq!((0..100).take_while(|index| is_taken(*index)).count(), 63);
+    assert_eq!(log.last(), Some(position(62)));
 }

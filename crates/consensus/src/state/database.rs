@@ -39,7 +39,7 @@ const CACHE: usize = 32 << 20;
 const UNSYNCED: usize = 8 << 20;
 /// Size from which they are synced in the background, so that further entries need not wait.
 const BACKLOG: usize = 2 << 20;
-/// Time after which the next change is synced.
+/// Time after which the next change starts such a sync.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What applied entries have given.
@@ -65,10 +65,9 @@ impl Unsynced {
         self.since.get_or_insert_with(Instant::now);
     }
 
-    /// True when the next change must be synced.
-    fn is_due(&self, size: usize) -> bool {
-        let is_old = self.since.is_some_and(|since| since.elapsed() > SYNC_INTERVAL);
-        self.size + size > UNSYNCED || (is_old && self.size < BACKLOG)
+    /// True when it is time to sync them.
+    fn is_due(&self) -> bool {
+        self.size >= BACKLOG || self.since.is_some_and(|since| since.elapsed() > SYNC_INTERVAL)
     }
 }
 
@@ -231,12 +230,12 @@ impl Database {
 
     /// Applies entries. Changes nothing after an error. Entries may come again.
     pub(super) fn apply(&self, entries: &[Entry]) -> Result<Done, WriteError> {
-        let size = entries.iter().map(size_of).sum();
+        let size: usize = entries.iter().map(size_of).sum();
         // So the state of each member of a group is on disk, and a start notices when the log is missing.
         let has_members = entries
             .iter()
             .any(|entry| matches!(entry.payload, EntryPayload::Membership(_)));
-        let is_synced = has_members || self.unsynced.lock().is_due(size);
+        let is_synced = has_members || self.unsynced.lock().size + size > UNSYNCED;
         let done = self.work(|open| {
             let buffered = match is_synced {
                 true => None,
@@ -306,7 +305,7 @@ impl Database {
 
     /// True when it is time for [`Database::sync`] in the background.
     pub(super) fn has_backlog(&self) -> bool {
-        self.unsynced.lock().size >= BACKLOG
+        self.unsynced.lock().is_due()
     }
 
     /// Writes buffers and applies the entries after them, in one transaction. With `is_synced`, the disk then has everything.

@@ -156,7 +156,7 @@ impl RaftState {
         self.0.snapshots.size()
     }
 
-    /// Syncs the state as long as the store runs, whenever much was applied.
+    /// Syncs the state as long as the store runs, whenever much was applied, or some time ago.
     pub(crate) async fn sync_backlog(self) {
         let mut applied = self.0.feed.watch_applied();
         while applied.changed().await.is_ok() {
