@@ -438,6 +438,7 @@ impl Members {
         let mut table = self.table();
         let changes = table.renew_peers();
         let exchanged = exchange(&changes);
+        table.outdate_last_words();
         // That the others have stopped does not make a dropped member the cluster.
         let is_unlisted = table.is_unlisted() || (self.lifecycle.is_unlisted() && table.awaits_listing());
         let change = match (self.lifecycle.set_unlisted(is_unlisted), is_unlisted) {
@@ -445,6 +446,7 @@ impl Members {
             (true, false) => ListedChange::Listed,
             _ => ListedChange::None,
         };
+        table.is_listed_anew &= matches!(change, ListedChange::None);
         (changes, exchanged, change)
     }
 

@@ -36,6 +36,12 @@ impl PeerMessages {
         taken
     }
 
+    /// Notes that the source of the member list has lacked this node, and names it again.
+    pub fn note_listed_anew(&self, turn: &mut Turn<'_>) {
+        self.context.engine.note_listed_anew(turn);
+        turn.wake();
+    }
+
     /// The member list, sorted, this node included.
     pub fn list(&self) -> Vec<SmolStr> {
         self.context.engine.list()

@@ -46,6 +46,13 @@ impl Engine {
         Ok(())
     }
 
+    /// Notes that the source of the list has lacked this member, and names it again. If the members that have dropped it
+    /// are dead, or die before they list it, it serves again.
+    pub fn note_listed_anew(&self, turn: &mut Turn<'_>) {
+        self.members.table().note_listed_anew();
+        self.renew_peers(turn);
+    }
+
     /// Takes in members that are new in the table, and lets others go.
     fn renew_peers(&self, turn: &mut Turn<'_>) {
         let exchange = |changes: &PeerChanges| self.exchange_peers(changes, turn.now);

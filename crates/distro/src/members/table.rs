@@ -26,6 +26,8 @@ pub(crate) struct MemberTable {
     /// All other members, sorted by address.
     pub(super) peers: Vec<Member>,
     pub(super) detector: Detector,
+    /// True from when the source of the list names this member again, until the others are found to list or to drop it.
+    pub(super) is_listed_anew: bool,
 }
 
 /// Members that have come and gone.
@@ -50,6 +52,7 @@ impl MemberTable {
             list: KnownList::of(&[]),
             peers: Vec::new(),
             detector: Detector::new(pace),
+            is_listed_anew: false,
         };
         table.set_list(list);
         table.renew_peers();
@@ -155,6 +158,19 @@ impl MemberTable {
     /// True while no member that answers lists this one, and the last word of another one was that it does not.
     pub(crate) fn awaits_listing(&self) -> bool {
         self.peers.iter().any(|m| m.disowns) && !self.peers.iter().any(Member::is_reachable)
+    }
+
+    /// Notes that the source of the list has lacked this member, and names it again.
+    pub(crate) fn note_listed_anew(&mut self) {
+        self.is_listed_anew = true;
+    }
+
+    /// Forgets that dead members have dropped this one, if its list is newer than their last word.
+    pub(super) fn outdate_last_words(&mut self) {
+        let dead = self.peers.iter_mut().filter(|m| m.death.is_some());
+        for member in dead.filter(|_| self.is_listed_anew) {
+            member.disowns = false;
+        }
     }
 
     /// Takes the member list that a member sends along.
