@@ -162,6 +162,47 @@ async fn each_write_is_refused_after_a_change_that_its_caller_has_not_read() -> 
     Ok(())
 }
 
+/// DE-23
+#[tokio::test]
+async fn of_simultaneous_writes_of_stored_data_at_two_nodes_one_wins() -> Result<()> {
+    let cluster = Cluster::start(3).await;
+    cluster.all_vote().await;
+    let nodes = &[0, 1].map(|node| Api::of(cluster.node(node)));
+    send(&nodes[0], "POST service?name=s", json!({"persistent": true})).await?;
+    send(&nodes[0], "POST user?name=u", json!({})).await?;
+    let webhook = json!({"url": "http://127.0.0.1:1/", "filter": {"types": ["member.down"]}});
+    send(&nodes[0], "POST webhook?name=w", webhook).await?;
+    let is_stored = |case: &Case| {
+        ["instance", "user", "rule", "webhook"]
+            .iter()
+            .any(|kind| case.place.starts_with(kind))
+    };
+    for case in cases().into_iter().filter(is_stored) {
+        let ((change, removal), [first, theirs, mine]) = (case.writes, &case.states);
+        for (second, body) in [
+            (change, Some(mine)),
+            (change, Some(mine)),
+            (removal.context("no removal")?, None),
+        ] {
+            send(&nodes[0], change, first.clone()).await?;
+            let seen = &etag(&nodes[0], case.place).await?;
+            let writes = nodes.iter().zip([(change, Some(theirs)), (second, body)]);
+            let replies = join_all(writes.map(async |(node, (request, body))| {
+                let (method, path) = request.split_once(' ').context("no method")?;
+                node.call(method.parse()?, &format!("{path}&ifMatch={seen}"), body.cloned())
+                    .await
+            }));
+            let replies = replies.await.into_iter().collect::<Result<Vec<_>>>()?;
+            let n_done = replies.iter().filter(|reply| reply.status < 300).count();
+            ensure!(
+                n_done == 1 && replies.iter().any(|reply| reply.status == 409),
+                "{second}: {replies:?}"
+            );
+        }
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn an_instance_is_added_only_where_no_cluster_has_its_address() -> Result<()> {
     let cluster = OPEN.get().await;

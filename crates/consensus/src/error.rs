@@ -101,6 +101,9 @@ pub enum StoreError {
     /// The command would put secrets beside a bridge. Nothing is written.
     #[error("secrets and a bridge exclude each other")]
     SecretsBesideBridge,
+    /// The [`Condition`](crate::Condition) of the write does not hold. Nothing is written.
+    #[error("the target has changed since it was read")]
+    Changed,
     /// The command is new, and the members with these addresses have not said that they can apply it. Nothing is written.
     #[error(
         "every member must know this kind of write, and {} runs an older version of Rollcall or has never been reached; \

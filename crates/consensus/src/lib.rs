@@ -9,6 +9,7 @@
 //! |---|---|---|
 //! | interface | [`store`](Store), `settings`, `changes`, `error` | what the rest of the program calls: write, and follow changes |
 //! | | `writes` | batches writes, forwards them to the leader, and waits until this node has applied them |
+//! | | `condition` | makes a write depend on a row being unchanged |
 //! | | `catching_up` | linearizable reads: waits for the leader's commit index |
 //! | | `newer_users` | fetches users from another member while there is no leader |
 //! | data | [`parts`], [`tables`] | the kinds of data, their commands and their rows. Pure: no I/O, clock or randomness |
@@ -43,6 +44,7 @@ mod changes;
 mod command_levels;
 mod compaction;
 mod comparison;
+mod condition;
 mod configured_members;
 mod damage;
 mod digests;
@@ -93,6 +95,7 @@ mod writes;
 
 pub use self::any_bytes::read_any_bytes;
 pub use self::changes::Changes;
+pub use self::condition::Condition;
 pub use self::configured_members::ConfiguredMembers;
 pub use self::damage::OpenError;
 pub use self::error::{DiskShortage, Failure, OldRelease, ReadError, StoreError};

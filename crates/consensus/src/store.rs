@@ -20,12 +20,14 @@ use tokio::time::timeout;
 use tracing::info;
 
 use crate::catching_up::CatchingUp;
+use crate::condition::{self, Condition};
 use crate::configured_members::ConfiguredMembers;
 use crate::damage::OpenError;
 use crate::error::{Failure, ReadError, StoreError};
 use crate::local_faults::LocalFaults;
 use crate::membership::MembershipError;
 use crate::messages::{IdentityState, RpcRequest, RpcResponse, decode, encode};
+use crate::parts::conditions::{self, Subject};
 use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
 use crate::progress::Progress;
 use crate::raft_node::{RaftNode, StoredParts, raft_config};
@@ -252,7 +254,8 @@ impl Store {
     fn write_borrowed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Outcome, StoreError>> {
         Box::pin(async move {
             match timeout(OPEN_TIMEOUT, self.0.running.wait()).await {
-                Ok(Some(running)) => match running.writes.write(command).await? {
+                Ok(Some(running)) => match condition::write(&running.writes, command).await? {
+                    Outcome::Changed => Err(StoreError::Changed),
                     Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
                     Outcome::Secrets(secrets::Outcome::BrokenReference) => Err(StoreError::BrokenReference),
                     Outcome::Secrets(secrets::Outcome::BesideBridge) => Err(StoreError::SecretsBesideBridge),
@@ -301,6 +304,24 @@ impl Store {
             Some(None) => Err(StoreError::Off),
             None => Err(StoreError::NoLeader(self.why_unopened())),
         }
+    }
+
+    /// The present state of a subject, as a condition. The readers of [`Store::changes`] then have at least that state.
+    /// `None` while a member does not know conditions.
+    ///
+    /// # Errors
+    /// As [`Store::catch_up`].
+    #[inline(never)]
+    pub fn condition(&self, subject: Subject) -> BoxFuture<'_, Result<Option<Condition>, StoreError>> {
+        Box::pin(async move {
+            match self
+                .running()
+                .filter(|_| self.check_level(conditions::LEVEL).is_ok())
+            {
+                Some(running) => Condition::read(&running.node, subject).await.map(Some),
+                None => Ok(None),
+            }
+        })
     }
 
     /// Checks whether this node has a store at all.

@@ -51,7 +51,7 @@ pub const COMMAND_MAX: usize = 11 << 20;
 /// Room for numbers and lengths in an entry, in bytes.
 const ROOM: usize = 1 << 10;
 /// Longest time for a write. Clients give up after 3 s.
-const WRITE_TIMEOUT: Duration = Duration::from_millis(2_400);
+pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_millis(2_400);
 /// Longest time for one attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// Pause between two attempts.

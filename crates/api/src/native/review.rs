@@ -46,7 +46,10 @@ async fn unchanged<'a>(
     let present = async { Ok(rules::etag(app, &query.target.pattern)?) };
     hold(
         app,
-        (Replication::Raft, "the rule"),
+        (
+            Replication::Raft(rules::subject(app, &query.target.pattern)?),
+            "the rule",
+        ),
         query.if_match.as_ref(),
         present,
     )
@@ -55,16 +58,20 @@ async fn unchanged<'a>(
 
 async fn set_rule(request: Request<SetRule>) -> Result<(), Failure> {
     let app = request.app.application();
-    let _held = unchanged(app, &request.query).await?;
-    let changed = rules::set(app, &request.query.target.pattern, request.body).await?;
+    let held = unchanged(app, &request.query).await?;
+    let changed = held
+        .write(rules::set(app, &request.query.target.pattern, request.body))
+        .await??;
     request.notes.changed([changed]);
     Ok(())
 }
 
 async fn remove_rule(request: Request<RemoveRule>) -> Result<(), Failure> {
     let app = request.app.application();
-    let _held = unchanged(app, &request.query).await?;
-    let changed = rules::remove(app, &request.query.target.pattern).await?;
+    let held = unchanged(app, &request.query).await?;
+    let changed = held
+        .write(rules::remove(app, &request.query.target.pattern))
+        .await??;
     request.notes.changed([changed]);
     Ok(())
 }

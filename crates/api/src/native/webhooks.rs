@@ -11,6 +11,7 @@ use rollcall_api_types::{Conditional, Page};
 use rollcall_app::application::Application;
 use rollcall_app::request::conditions::{HeldCondition, Replication, hold};
 use rollcall_app::webhooks::administration;
+use rollcall_consensus::parts::conditions;
 use rollcall_node::{Subject, Verb};
 
 use crate::native::{Failure, Request, Row, row};
@@ -53,7 +54,10 @@ async fn unchanged<'a>(
     };
     hold(
         app,
-        (Replication::Raft, "the webhook"),
+        (
+            Replication::Raft(conditions::Subject::Webhook(query.target.name.as_str().into())),
+            "the webhook",
+        ),
         query.if_match.as_ref(),
         present,
     )
@@ -65,22 +69,36 @@ async fn update(request: Request<UpdateWebhook>) -> Result<(), Failure> {
         request.notes.parameter("url", "(hidden)");
     }
     let app = request.app.application();
-    let _held = unchanged(app, &request.query).await?;
-    let changed = administration::update(app, &request.query.target.name, request.body).await?;
+    let held = unchanged(app, &request.query).await?;
+    let changed = held
+        .write(administration::update(
+            app,
+            &request.query.target.name,
+            request.body,
+        ))
+        .await??;
     request.notes.changed([changed]);
     Ok(())
 }
 
 async fn remove(request: Request<RemoveWebhook>) -> Result<(), Failure> {
     let app = request.app.application();
-    let _held = unchanged(app, &request.query).await?;
-    Ok(administration::remove(app, &request.query.target.name).await?)
+    let held = unchanged(app, &request.query).await?;
+    Ok(held
+        .write(administration::remove(app, &request.query.target.name))
+        .await??)
 }
 
 async fn rotate(request: Request<RotateWebhookSecret>) -> Result<WebhookSecret, Failure> {
     let app = request.app.application();
-    let _held = unchanged(app, &request.query).await?;
-    Ok(administration::rotate(app, &request.query.target.name, request.body).await?)
+    let held = unchanged(app, &request.query).await?;
+    Ok(held
+        .write(administration::rotate(
+            app,
+            &request.query.target.name,
+            request.body,
+        ))
+        .await??)
 }
 
 async fn test(request: Request<TestWebhook>) -> Result<WebhookAttempt, Failure> {

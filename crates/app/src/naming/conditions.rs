@@ -7,15 +7,17 @@ use rollcall_api_types::naming::{
     GuardQuery, InstanceKey, InstanceQuery, NewInstance, OverrideKey, ServiceClusterQuery, ServiceDetail,
 };
 use rollcall_api_types::{ApiError, Conditional, ErrorCode, ErrorDetail, Etag, Name};
+use rollcall_consensus::parts::conditions;
+use rollcall_core::ServiceKey;
 use rollcall_node::Subject;
 
 use crate::application::Application;
 use crate::naming::instance_selection::row_of;
 use crate::naming::overrides::Overrides;
 use crate::naming::target::{Target, guarded};
-use crate::naming::{instances, services};
-use crate::request::conditions::Replication::{Distro, Raft};
-use crate::request::conditions::{HeldCondition, check, hold, lock};
+use crate::naming::{instances, persistent_instances, services};
+use crate::request::conditions::Replication::{self, Distro, Raft};
+use crate::request::conditions::{HeldCondition, check, hold, lock_operator_data};
 use crate::request::names;
 use crate::request::sender::Sender;
 
@@ -88,18 +90,33 @@ impl<'a> NamingConditions<'a> {
         .await
     }
 
-    /// For the deregistration of an instance. That may wait for the owner or the leader, so it holds up no other write.
-    pub fn instance(self, query: &Conditional<InstanceQuery>) -> Result<(), ApiError> {
-        match &query.if_match {
-            Some(expected) => check("the instance", expected, self.instance_etag(&query.target)?),
-            None => Ok(()),
+    /// For the deregistration of an instance. That of an ephemeral one may wait for the owner, so it holds up no other write.
+    pub async fn instance(self, query: &Conditional<InstanceQuery>) -> Checked<'a> {
+        let (Some(expected), target) = (&query.if_match, &query.target) else {
+            return Ok(HeldCondition::default());
+        };
+        let (service, ip) = (names::service_key(&target.service)?, names::ip(&target.ip)?);
+        if self
+            .app
+            .executor()
+            .node()
+            .persistent
+            .row(&service, ip, target.port)
+            .is_none()
+        {
+            check("the instance", expected, self.instance_etag(target)?)?;
+            return Ok(HeldCondition::default());
         }
+        let (stored, present) = (stored_at(&service, ip, target.port), async {
+            self.instance_etag(target)
+        });
+        hold(self.app, (stored, "the instance"), Some(expected), present).await
     }
 
     /// For the persistent instance that `new` would replace, which may be of another cluster.
     pub async fn replaced_instance(self, query: &Conditional<Name>, new: &NewInstance) -> Checked<'a> {
+        let (service, ip) = (names::service_key(&query.target)?, names::ip(&new.ip)?);
         let present = async {
-            let (service, ip) = (names::service_key(&query.target)?, names::ip(&new.ip)?);
             let stored = self.app.executor().node().persistent.row(&service, ip, new.port);
             self.instance_etag(&InstanceQuery {
                 service: query.target.clone(),
@@ -108,7 +125,13 @@ impl<'a> NamingConditions<'a> {
                 cluster: stored.map(|row| row.cluster.to_string()),
             })
         };
-        hold(self.app, (Raft, "the instance"), query.if_match.as_ref(), present).await
+        hold(
+            self.app,
+            (stored_at(&service, ip, new.port), "the instance"),
+            query.if_match.as_ref(),
+            present,
+        )
+        .await
     }
 
     /// For all instances that a change names with a condition.
@@ -123,7 +146,7 @@ impl<'a> NamingConditions<'a> {
         if expected.is_empty() {
             return Ok(HeldCondition::default());
         }
-        let held = lock(self.app, Distro).await?;
+        let held = lock_operator_data(self.app).await;
         let (sender, now) = (self.sender.clone(), self.app.executor().now());
         let checking = self.app.scans().page(move |node, _| {
             let reader = Overrides {
@@ -169,6 +192,12 @@ impl<'a> NamingConditions<'a> {
         };
         self.sender.may(subject).read.then_some(()).ok_or_else(refusal)
     }
+}
+
+fn stored_at(service: &ServiceKey, ip: &str, port: u16) -> Replication {
+    Raft(conditions::Subject::Instance(persistent_instances::key(
+        service, ip, port,
+    )))
 }
 
 fn if_found<T>(read: Result<T, ApiError>) -> Result<Option<T>, ApiError> {

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use rollcall_consensus::Condition;
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::instances::{Change as InstanceChange, Command as InstanceCommand, Key};
 use rollcall_consensus::tables::{DeserializeError, SerializeError};
@@ -158,7 +159,9 @@ pub(crate) async fn remove(
     }
     // An exiting provider may not wait for the response, so the write outlives its request. The store bounds such writes.
     let (store, key) = (app.store().clone(), key(service, ip, port));
-    let writing = tokio::spawn(async move { write(&store, InstanceCommand::Delete { key }).await });
+    let writing = tokio::spawn(Condition::inherit(async move {
+        write(&store, InstanceCommand::Delete { key }).await
+    }));
     writing
         .await
         .map_err(|error| NodeError::NotStored(error.to_string()))?

@@ -8,6 +8,7 @@ use rollcall_configs::draft::store_key;
 use rollcall_configs::rule_pattern;
 use rollcall_configs::rule_refusal::Listeners;
 use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::conditions::Subject;
 use rollcall_consensus::parts::configurations::rules::{MAX_RULES, Pattern, Rule};
 use rollcall_consensus::parts::configurations::{Command, Outcome, was_undone};
 use rollcall_node::Login;
@@ -109,6 +110,14 @@ pub fn etag(app: &Application, pattern: &str) -> Result<Option<Etag>, ApiError> 
         app.configurations().table().rules(),
     );
     Ok(rules.iter().find(|rule| rule.pattern == pattern).map(Etag::of))
+}
+
+/// The rule with this pattern, as the subject of a condition.
+///
+/// # Errors
+/// A wrong pattern.
+pub fn subject(app: &Application, pattern: &str) -> Result<Subject, ApiError> {
+    present_pattern(app, pattern).map(Subject::Rule)
 }
 
 /// A rule may have an id that no namespace has, and that is the name of one by now.

@@ -16,6 +16,7 @@ impl Command {
                         ..
                     }
             ),
+            Command::If(_, replacement) => Command::from(replacement.clone()).adds_data(),
             Command::Configurations(command) => adds_contents(command),
             Command::Rollouts(command) => matches!(command, rollouts::Command::Start(..)),
             // The proposal of a removal has no text.

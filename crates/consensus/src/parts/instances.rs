@@ -161,7 +161,7 @@ fn version_of(tables: &mut Tables<'_>, key: &Key) -> Option<u64> {
         .map(|row| row.version)
 }
 
-fn row_key(key: &Key) -> Vec<u8> {
+pub(super) fn row_key(key: &Key) -> Vec<u8> {
     postcard::to_vec(key).unwrap_or_default()
 }
 

@@ -9,6 +9,7 @@ pub mod bridge;
 pub mod bridge_marks;
 #[cfg(test)]
 pub(crate) mod change_set_tests;
+pub mod conditions;
 pub mod configurations;
 pub mod fallbacks;
 mod growth;
@@ -58,6 +59,8 @@ pub enum Command {
     Sites(sites::Command),
     /// Notes a finished restore.
     Restores(restores::Command),
+    /// Replaces or removes something, if it still has this checksum. `None`: if it does not exist.
+    If(Option<u64>, conditions::Replacement),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -87,6 +90,8 @@ pub enum Outcome {
     Sites(sites::Outcome),
     /// Of the note of a restore.
     Restores(restores::Outcome),
+    /// Of [`Command::If`]: nothing is written, because the condition does not hold.
+    Changed,
 }
 
 /// A row that has changed, for readers of the store.
@@ -275,6 +280,7 @@ impl Command {
             }
             Command::Sites(sites::Command::Set(..) | sites::Command::Remove(_)) => sites::LEVEL,
             Command::Restores(restores::Command::Note(_)) => restores::LEVEL,
+            Command::If(..) => conditions::LEVEL,
             Command::Secrets(command) => match command {
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)
@@ -327,7 +333,7 @@ impl Command {
             },
             Command::Baselines(_) | Command::Secrets(_) | Command::Fallbacks(_) | Command::Sites(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
-            Command::Restores(_) => false,
+            Command::Restores(_) | Command::If(..) => false,
         }
     }
 
@@ -351,6 +357,7 @@ impl Command {
             Command::Fallbacks(command) => Outcome::Fallbacks(command.apply(tables)),
             Command::Sites(command) => Outcome::Sites(command.apply(tables)),
             Command::Restores(command) => Outcome::Restores(command.apply(tables)),
+            Command::If(checksum, replacement) => replacement.apply_if(checksum, tables),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),

@@ -11,6 +11,8 @@ use rollcall_api_types::{ApiError, Conditional, ErrorCode, ErrorDetail, Page, Sp
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
 use rollcall_app::auth::administration::{UserChange, WarnedChange};
 use rollcall_app::request::conditions::{HeldCondition, Replication, hold};
+use rollcall_consensus::parts::conditions;
+use rollcall_consensus::parts::users::Key;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_node::rights::Access;
 use rollcall_node::{Subject, Verb};
@@ -85,6 +87,10 @@ async fn create(request: Request<CreateUser>) -> Result<Warnings, Failure> {
     ))
 }
 
+fn account(key: Key) -> Replication {
+    Replication::Raft(conditions::Subject::Account(key))
+}
+
 async fn unchanged<'a>(
     app: &'a HttpApp,
     query: &Conditional<AccountName>,
@@ -96,7 +102,7 @@ async fn unchanged<'a>(
     };
     hold(
         app.application(),
-        (Replication::Raft, "the user"),
+        (account(Key::User(query.target.name.as_str().into())), "the user"),
         query.if_match.as_ref(),
         present,
     )
@@ -125,20 +131,19 @@ async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
         let text = "send one of password, roles, locked and revokeTokens";
         return Err(ApiError::new(ErrorCode::Invalid, text).into());
     }
-    let _held = unchanged(&app, &query).await?;
+    let held = unchanged(&app, &query).await?;
     Ok(warned(
         &notes,
-        app.users().change_user(&query.target.name, change).await?,
+        held.write(app.users().change_user(&query.target.name, change))
+            .await??,
     ))
 }
 
 async fn remove(request: Request<RemoveUser>) -> Result<(), Failure> {
-    let _held = unchanged(&request.app, &request.query).await?;
-    let changed = request
-        .app
-        .users()
-        .remove_user(&request.query.target.name)
-        .await?;
+    let held = unchanged(&request.app, &request.query).await?;
+    let changed = held
+        .write(request.app.users().remove_user(&request.query.target.name))
+        .await??;
     request.notes.changed([changed]);
     Ok(())
 }
@@ -230,14 +235,14 @@ async fn remove_token(request: Request<RemoveToken>) -> Result<(), Failure> {
         Ok::<_, Failure>(all.find(|token| token.name == *name).and_then(|token| token.etag))
     };
     let expected = request.query.if_match.as_ref();
-    let _held = hold(
+    let held = hold(
         app.application(),
-        (Replication::Raft, "the token"),
+        (account(Key::Machine(name.into())), "the token"),
         expected,
         present,
     )
     .await?;
-    let changed = app.users().remove_machine_token(name).await?;
+    let changed = held.write(app.users().remove_machine_token(name)).await??;
     request.notes.changed([changed]);
     Ok(())
 }

@@ -214,18 +214,22 @@ async fn get_instance(request: Request<GetInstance>) -> Result<InstanceInfo, Fai
 async fn add_instance(request: Request<AddInstance>) -> Result<Written<InstanceInfo>, Failure> {
     let (app, sender, query) = (request.app.application(), &request.sender, &request.query);
     note_scalars(&request.notes, &request.body);
-    let _held = NamingConditions { app, sender }
+    let held = NamingConditions { app, sender }
         .replaced_instance(query, &request.body)
         .await?;
-    let added = instance_changes::add(app, sender, &query.target, &request.body).await?;
+    let added = held
+        .write(instance_changes::add(app, sender, &query.target, &request.body))
+        .await??;
     let read = async { instances::get(app, sender, &added) };
     Ok(rights::written(sender, &query.target, read).await?)
 }
 
 async fn deregister_instance(request: Request<DeregisterInstance>) -> Result<(), Failure> {
     let (app, sender) = (request.app.application(), &request.sender);
-    NamingConditions { app, sender }.instance(&request.query)?;
-    Ok(instance_changes::deregister(app, sender, &request.query.target).await?)
+    let held = NamingConditions { app, sender }.instance(&request.query).await?;
+    Ok(held
+        .write(instance_changes::deregister(app, sender, &request.query.target))
+        .await??)
 }
 
 async fn list_overrides(request: Request<ListOverrides>) -> Result<Page<OverrideInfo>, Failure> {

@@ -133,6 +133,10 @@ fn all(tables: &mut Tables<'_>) -> Vec<Rule> {
         .unwrap_or_default()
 }
 
+pub(in crate::parts) fn find(tables: &mut Tables<'_>, pattern: &Pattern) -> Option<Rule> {
+    all(tables).into_iter().find(|rule| rule.pattern == *pattern)
+}
+
 /// The row stays when its last rule goes, so that a member that gets a snapshot learns that too.
 fn put_all(tables: &mut Tables<'_>, rules: &[Rule]) {
     if let Ok(row) = postcard::to_vec(rules) {

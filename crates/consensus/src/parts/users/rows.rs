@@ -174,7 +174,7 @@ impl Row {
 }
 
 impl Key {
-    pub(super) fn bytes(&self) -> Vec<u8> {
+    pub(in crate::parts) fn bytes(&self) -> Vec<u8> {
         postcard::to_vec(self).unwrap_or_default()
     }
 }

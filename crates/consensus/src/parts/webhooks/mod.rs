@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 pub use self::queries::{all, attempts, checkpoint, find, queued, reported};
+pub(super) use self::rows::row;
 pub use self::rows::{Attempt, Checkpoint, Message, Progress, Webhook};
 use crate::parts::users::Secret;
 

@@ -123,6 +123,11 @@ pub(super) fn number_in(key: &[u8]) -> u64 {
     key.last_chunk().copied().map_or(0, u64::from_be_bytes)
 }
 
+/// The bytes of the webhook with this name.
+pub(in crate::parts) fn row(tables: &mut Tables<'_>, name: &str) -> Option<Vec<u8>> {
+    tables.get(WEBHOOKS, &Kind::Webhook.key(name.as_bytes()))
+}
+
 pub(super) fn read<T: DeserializeOwned>(tables: &mut Tables<'_>, key: &[u8]) -> Option<T> {
     postcard::from_bytes(&tables.get(WEBHOOKS, key)?).ok()
 }
