@@ -332,7 +332,7 @@ async fn an_address_server_drives_a_cluster() -> Result<()> {
             }
         }
     };
-    for answer in ["10.13.0.9:8848\n", "<html>not found</html>", ""] {
+    for answer in ["127.0.0.1:9\n", "<html>not found</html>", ""] {
         server.tell(answer);
         stale(1.0).await;
         cluster.agree_on(&[0, 1, 2], AGREED).await;

@@ -219,8 +219,18 @@ async fn another_cluster_on_the_address_of_a_member_gets_a_store_of_its_own() ->
             Ok(())
         })
         .await;
+        // With the name of production, it could be a wiped member with a wrong list. So it only joins what the others create.
+        let is_namesake = name == "production";
+        if is_namesake {
+            prints(cluster.node(2), "store", &["another cluster_name"]).await;
+            cluster.node(2).kill();
+        }
         cluster.node(3).start();
         cluster.node(4).start();
+        if is_namesake {
+            settled(&cluster, &[3, 4]).await;
+            cluster.node(2).start();
+        }
         settled(&cluster, &[2, 3, 4]).await;
         let staging = cluster.node(2).http();
         eventually("staging is empty", AGREED, || async {

@@ -1,6 +1,6 @@
 //! Bootstrap: introduces this node to the others, and creates the Raft group when there is none.
 //!
-//! Empty nodes bootstrap a group only while a majority of the listed members responds, and none of them was ever in a group.
+//! Empty nodes bootstrap a group only while a majority of the listed members responds, and none of them has heard of a group.
 //! The present member with the lowest address is the *initiator*. It asks all present members for a promise to join no other
 //! group, and goes on only when all have promised. Two initiators can never both have the promises of a majority.
 
@@ -19,9 +19,8 @@ use crate::identity::GroupId;
 use crate::introductions::{HELLO_TIMEOUT, Introductions, greet};
 use crate::messages::{Hello, RpcRequest, RpcResponse};
 use crate::policy::admission::Rejection;
-use crate::policy::bootstrap_quorum;
+use crate::policy::bootstrap::{Empty, Wait};
 use crate::raft_node::RaftNode;
-use crate::raft_peers::Seen;
 use crate::raft_types::NodeId;
 
 /// Time between two introductions.
@@ -36,7 +35,7 @@ const SUBJECT: &str = "group";
 
 /// Introduces this node again and again, as long as the store runs.
 pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
-    let (mut before, mut n_stable) = (BTreeMap::new(), 0);
+    let (mut before, mut n_stable) = (Vec::new(), 0);
     let mut reported = Vec::new();
     give_up(&node).await; // An earlier process may have ended during a bootstrap.
     let mut introductions = Introductions::begin(&node).await;
@@ -67,9 +66,9 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
         let present = present(&node);
         n_stable = if present == before { n_stable + 1 } else { 0 };
         before = present;
-        match may_bootstrap(&node, &before) {
-            Ok(true) if n_stable >= STABLE_ROUNDS || before.is_empty() => {
-                bootstrap(&node, &before, &mut random).await
+        match judge(&node, |empty| empty.founders(&before)) {
+            Ok(founders) if n_stable >= STABLE_ROUNDS || before.is_empty() => {
+                bootstrap(&node, &before, founders, &mut random).await
             }
             Ok(_) => {}
             Err(reason) => {
@@ -116,17 +115,32 @@ async fn give_up(node: &RaftNode) {
 }
 
 /// The other listed members that answer, and that list this node. The others would refuse its request for a promise.
-fn present(node: &RaftNode) -> BTreeMap<String, Hello> {
-    let listed = node.listed.load().members.clone();
-    let present = node.peers.present().into_iter();
-    let present = present.filter(|other| listed.contains(&other.address) && other.lists(&node.address));
-    present.map(|other| (other.address.clone(), other)).collect()
+fn present(node: &RaftNode) -> Vec<Hello> {
+    let (listed, mut present) = (node.listed.load(), node.peers.present());
+    present.retain(|other| listed.members.contains(&other.address) && other.lists(&node.address));
+    present
 }
 
-/// True while this node is empty, and counts on more members than its list has.
+/// Applies a rule of the bootstrap to what this node knows.
+fn judge<T>(node: &RaftNode, rule: impl FnOnce(Empty<'_>) -> T) -> T {
+    let holders = node.holders.lock().clone();
+    rule(Empty {
+        address: &node.address,
+        listed: &node.listed.load(),
+        expected_members: node.expected_members,
+        holders: &holders,
+        unread_store: (node.unread_store.as_deref()).map(|unread| (unread, node.state.dir())),
+        age: node.began.elapsed(),
+        introductions_time: match node.list_lag {
+            Duration::ZERO => Duration::ZERO,
+            lag => lag + HELLO_INTERVAL + FAST_HELLO_INTERVAL,
+        },
+    })
+}
+
+/// True while this node is empty, and its list may lack members.
 pub(crate) fn awaits_list(node: &RaftNode) -> bool {
-    node.log.is_pristine()
-        && bootstrap_quorum::awaits_list(&node.listed.load(), node.expected_members, node.began.elapsed())
+    node.log.is_pristine() && judge(node, |empty| empty.awaits_list())
 }
 
 /// True while this node is empty, and knows of no store but one in its data directory that no member reads.
@@ -134,63 +148,8 @@ pub(crate) fn has_only_unread_store(node: &RaftNode) -> bool {
     node.unread_store.is_some() && node.log.is_pristine() && node.peers.with_store().next().is_none()
 }
 
-/// What a node waits for before it bootstraps the group.
-#[derive(Debug, thiserror::Error)]
-enum BootstrapWait {
-    #[error(
-        "waits for the group of {0} to take in this node. `rollcall store` there must show a leader, and the member \
-         lists of that leader and of this node must name each other"
-    )]
-    GroupExists(String),
-    #[error(
-        "creates no store, because {unread} has one that no member reads. If the port of this node has changed, list each \
-         member with its present port at all nodes; or stop this node, move {own} away, and give that name to {unread}. If its \
-         data are not needed, move it out of data_dir, and restart this node"
-    )]
-    UnreadStore { unread: String, own: String },
-    #[error("waits for a majority of the listed members: {n_present} of {n_listed} are here")]
-    NoQuorum { n_present: usize, n_listed: usize },
-    #[error(
-        "waits for a majority of the expected_members: {n_present} of {n_expected} are here. List and start the others, or correct \
-         that setting"
-    )]
-    FewerThanExpected { n_present: usize, n_expected: usize },
-    #[error("the store of the cluster is about to begin")]
-    OtherInitiator,
-}
-
-/// True when it is up to this node to bootstrap the group now.
-fn may_bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>) -> Result<bool, BootstrapWait> {
-    if let Some(member) = node.peers.with_store().find(Seen::is_present) {
-        return Err(BootstrapWait::GroupExists(member.hello.address));
-    }
-    if let Some(unread) = &node.unread_store {
-        return Err(BootstrapWait::UnreadStore {
-            unread: unread.display().to_string(),
-            own: node.state.dir().display().to_string(),
-        });
-    }
-    let listed = node.listed.load().as_ref().clone();
-    let n_listed = listed.members.len();
-    let n_members = bootstrap_quorum::n_members(&listed, node.expected_members);
-    let n_present = present.len() + 1;
-    if n_present * 2 <= n_members {
-        return Err(match n_members == n_listed {
-            true => BootstrapWait::NoQuorum { n_present, n_listed },
-            false => BootstrapWait::FewerThanExpected {
-                n_present,
-                n_expected: n_members,
-            },
-        });
-    }
-    let is_first = present.keys().all(|address| *address > node.address);
-    match is_first {
-        true => Ok(true),
-        false => Err(BootstrapWait::OtherInitiator),
-    }
-}
-
-async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &mut fastrand::Rng) {
+/// Asks all of `present` for their promises, and creates a group in which this node and `founders` vote.
+async fn bootstrap(node: &RaftNode, present: &[Hello], founders: &[Hello], random: &mut fastrand::Rng) {
     let new = GroupId {
         number: random.u64(..),
         initiator: node.id(),
@@ -200,11 +159,11 @@ async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &
         node.faults.set(SUBJECT, what.into());
         return;
     }
-    let asked = present.iter().map(|(address, member)| async move {
+    let asked = present.iter().map(|member| async move {
         let response = node
             .peers
             .ask_at(
-                address,
+                &member.address,
                 Some(member.id),
                 RpcRequest::Bootstrap(new),
                 HELLO_TIMEOUT,
@@ -216,9 +175,9 @@ async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &
         give_up(node).await;
         return;
     }
-    let others = present
+    let others = founders
         .iter()
-        .map(|(address, member)| (member.id, BasicNode::new(address)));
+        .map(|member| (member.id, BasicNode::new(&member.address)));
     let own = (node.id(), BasicNode::new(&node.address));
     let members: BTreeMap<NodeId, BasicNode> = others.chain([own]).collect();
     let mut has_joined = node.has_joined.lock().await;
@@ -227,7 +186,7 @@ async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &
     }
     *has_joined = true;
     match node.raft.initialize(members).await {
-        Ok(()) => info!(n_members = present.len() + 1, "founded the group of the store"),
+        Ok(()) => info!(n_members = founders.len() + 1, "founded the group of the store"),
         Err(error) => warn!(%error, "cannot found the group of the store"),
     }
 }
@@ -237,8 +196,8 @@ async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &
 pub(crate) enum PromiseError {
     #[error("this member belongs to a group already")]
     HasGroup,
-    #[error("the data directory of this member has a store that no member reads")]
-    UnreadStore,
+    #[error("this member {0}")]
+    OtherStore(Wait),
     #[error("cannot keep the promise to join a group: {0}")]
     NotStored(std::io::Error),
 }
@@ -249,9 +208,7 @@ pub(crate) async fn promise(node: &RaftNode, new: GroupId) -> Result<bool, Promi
     if *has_joined || !node.log.is_pristine() {
         return Err(PromiseError::HasGroup);
     }
-    if node.unread_store.is_some() {
-        return Err(PromiseError::UnreadStore);
-    }
+    judge(node, |empty| empty.may_promise()).map_err(PromiseError::OtherStore)?;
     let earlier = node.identity.group().filter(|earlier| *earlier != new);
     if let Some(earlier) = earlier
         && is_open(node, earlier, new).await

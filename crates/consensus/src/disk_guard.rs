@@ -106,7 +106,7 @@ async fn measure(node: &RaftNode) {
     let (membership, present) = (node.membership(), node.peers.present());
     let voters = present.into_iter();
     let voters = voters.filter(|other| membership.voter_ids().any(|id| id == other.id));
-    let others = voters.filter_map(|voter| voter.details.usable_space);
+    let others = voters.filter_map(|voter| voter.details.standing.usable_space);
     let usable = disk_budget::of_majority(others.chain([disk.usable]).collect()).unwrap_or(disk.usable);
     if let Some(budget) = budget(node, disk, usable.min(disk.usable)).await {
         let mut measured = node.disk.lock();

@@ -13,9 +13,10 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, info};
 
 use crate::messages::{RpcRequest, RpcResponse};
-use crate::raft_node::{LEADER_LEASE, RaftNode, is_quorum};
+use crate::policy::elections::{is_quorum, may_campaign, successor};
+use crate::raft_node::{LEADER_LEASE, RaftNode};
 use crate::raft_peers::AskError;
-use crate::raft_types::{Membership, NodeId};
+use crate::raft_types::Membership;
 use crate::replication::HEARTBEAT_INTERVAL;
 
 /// Time between two checks of a leader whose lease is over.
@@ -58,6 +59,7 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
             continue; // A node that cannot write must not lead. Without heartbeats, the others elect another one.
         }
         let membership = metrics.membership_config.membership();
+        let committed = metrics.committed_membership_config.membership();
         if metrics.state == ServerState::Leader || *node.n_committed.borrow() > 0 {
             n_vetoes_left = 0;
         }
@@ -75,10 +77,10 @@ pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
                 pause = HEARTBEAT_INTERVAL;
                 continue;
             }
-            _ if !membership.voter_ids().any(|id| id == node.id()) || node.is_leaving() => continue,
+            _ if !may_campaign(node.id(), membership, committed) || node.is_leaving() => continue,
             _ => {}
         }
-        let is_alone = membership.voter_ids().count() == 1;
+        let is_alone = membership.voter_ids().eq([node.id()]);
         // The successor that a leader has named waits only for the end of the lease, and so campaigns before all others.
         let wait = match node.is_successor.load(Ordering::Relaxed) {
             true => LEADER_LEASE,
@@ -141,7 +143,7 @@ async fn should_yield(node: &RaftNode, election_timeout: Duration) -> bool {
         return false;
     }
     // It should not lead, but may have the longest log, and would win.
-    if has_just_stepped_down(node) || node.voter_lists().successors_of(node.id()).next().is_some() {
+    if has_just_stepped_down(node) || node.view().lists.successors_of(node.id()).next().is_some() {
         return true;
     }
     let is_congested = node.peers.is_congested();
@@ -178,16 +180,10 @@ pub(crate) async fn step_down(node: &RaftNode) {
 
 /// Gives up the lead for good, and waits until another member has it. A single member keeps it.
 pub(crate) async fn hand_over(node: &RaftNode) {
-    if !other_voters(node).is_empty() {
+    if node.membership().voter_ids().any(|id| id != node.id()) {
         node.leaving.fetch_add(1, Ordering::Relaxed);
         pass_on(node).await;
     }
-}
-
-fn other_voters(node: &RaftNode) -> Vec<NodeId> {
-    let metrics = node.metrics();
-    let voters = metrics.membership_config.membership().voter_ids();
-    voters.filter(|id| *id != node.id()).collect()
 }
 
 /// Waits until another member leads, while [`RaftNode::leaving`] keeps this one from it. Does nothing at a node that does not
@@ -197,14 +193,8 @@ async fn pass_on(node: &RaftNode) {
         return;
     }
     // Only one member is told, because two that campaign at the same moment can cost a second election.
-    let (positions, seen) = (node.metrics().replication.unwrap_or_default(), node.peers.seen());
-    let is_present = |id: &NodeId| {
-        seen.values()
-            .any(|seen| seen.hello.id == *id && seen.is_present())
-    };
-    let present = other_voters(node).into_iter().filter(is_present);
-    let lists = node.voter_lists();
-    if let Some(successor) = present.max_by_key(|id| (!lists.is_dropped(*id), positions.get(id))) {
+    let positions = node.metrics().replication.unwrap_or_default();
+    if let Some(successor) = successor(&node.view(), |id| positions.get(&id)) {
         // Without the message, the members elect a leader as after a crash.
         let _ = node
             .peers

@@ -12,7 +12,7 @@ use crate::identity::GroupId;
 use crate::log::sample_records;
 use crate::messages::{
     Appended, Details, Envelope, Hello, IdentityState, Replica, RpcRequest, RpcResponse, SnapshotPiece,
-    decode, encode,
+    Standing, decode, encode,
 };
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
 use crate::parts::{Command, Outcome, configurations, users, webhooks};
@@ -406,7 +406,7 @@ fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
             expects_at: Some("d:1".into()),
             knows_predecessor: true,
             n_lost_to_leader: 2,
-            usable_space: None,
+            standing: Standing::default(),
         };
         let hello = Hello {
             level: 6,

@@ -3,6 +3,7 @@
 use crate::error::OldRelease;
 use crate::messages::{Hello, IdentityState};
 use crate::policy::admission::Rejection;
+use crate::policy::view::View;
 use crate::problem::StoreProblem;
 use crate::raft_node::RaftNode;
 
@@ -44,16 +45,16 @@ fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<StoreProblem> {
 }
 
 /// Nodes that do not accept this one, and changes of the members that wait for a list. These pass during a planned change.
-pub(crate) fn of_lists(node: &RaftNode) -> Vec<StoreProblem> {
+pub(crate) fn of_lists(node: &RaftNode, view: &View) -> Vec<StoreProblem> {
     let present = node.peers.present();
     let mut problems: Vec<StoreProblem> = present
         .iter()
         .filter_map(|other| of_unaccepted(node, other))
         .collect();
-    if !node.listed.load().is_binding {
+    if !view.listed.is_binding {
         return problems;
     }
-    let lists = node.voter_lists();
+    let lists = &view.lists;
     for (id, voter) in &lists.0 {
         let tally = lists.tally(*id);
         if tally.dropping.is_empty() {

@@ -1,22 +1,22 @@
 //! Tells the other nodes who this one is, notes who they are, and finds other processes with the id of this one.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, timeout_at};
 use tracing::{error, info};
 
 use crate::command_levels;
 use crate::error::OldRelease;
 use crate::identity_problems;
-use crate::messages::{Details, Hello, IdentityState, RpcRequest, RpcResponse};
+use crate::messages::{Hello, IdentityState, RpcRequest, RpcResponse};
 use crate::policy::admission::Rejection;
+use crate::policy::bootstrap::greeted;
 use crate::policy::clones::{self, Findings};
 use crate::problem::StoreProblem;
 use crate::raft_node::RaftNode;
-use crate::raft_types::{NodeId, address_in};
+use crate::raft_types::address_in;
 
 /// Longest time for a response.
 pub(crate) const HELLO_TIMEOUT: Duration = Duration::from_millis(800);
@@ -60,16 +60,14 @@ impl Introductions {
             if address_in(membership.membership(), node.id()) == Some(&node.address) {
                 self.former = None;
             }
-            let mut addresses: BTreeSet<String> = node.listed.load().members.clone();
-            let others = membership.nodes().filter(|(id, _)| **id != node.id());
-            addresses.extend(others.map(|(_, member)| member.addr.clone()));
+            let listed = node.listed.load_full();
+            let mut addresses = greeted(node.id(), &listed, membership.membership());
+            if node.log.is_pristine() {
+                addresses.extend(node.holders.lock().retain(&listed));
+            }
             addresses.remove(&node.address);
             node.as_receiver(|receiver| node.peers.forget_unknown(receiver));
-            let greetings = join_all(
-                addresses
-                    .iter()
-                    .map(|address| greet(node, address, HELLO_TIMEOUT)),
-            );
+            let greetings = join_all(addresses.iter().map(|address| look_at(node, address)));
             let (is_found, _) = join(original_answers(node, self.former.as_deref()), greetings).await;
             self.update_identity_state(node, is_found);
         }
@@ -120,9 +118,21 @@ async fn original_answers(node: &RaftNode, former: Option<&str>) -> bool {
     }
 }
 
+/// Introduces this node at one address. If nobody answers, an empty node also looks for a single node there.
+async fn look_at(node: &RaftNode, address: &str) {
+    let deadline = Instant::now() + HELLO_TIMEOUT;
+    let is_unknown = || node.log.is_pristine() && !node.holders.lock().has(address);
+    if greet(node, address, HELLO_TIMEOUT).await.is_none()
+        && is_unknown()
+        && timeout_at(deadline, node.peers.serves_alone(address)).await == Ok(true)
+    {
+        node.holders.lock().note_alone(address);
+    }
+}
+
 /// Introduces this node at one address. Returns the response, and notes it.
 pub(crate) async fn greet(node: &RaftNode, address: &str, limit: Duration) -> Option<Hello> {
-    let request = RpcRequest::Hello(hello(node, node.peers.id_at(address).map(|id| (id, address))));
+    let request = RpcRequest::Hello(node.hello(node.peers.id_at(address).map(|id| (id, address))));
     let Ok(RpcResponse::Hello(hello)) = node.peers.ask_at(address, None, request, limit).await else {
         return None;
     };
@@ -131,6 +141,7 @@ pub(crate) async fn greet(node: &RaftNode, address: &str, limit: Duration) -> Op
         ..hello
     };
     node.as_receiver(|receiver| node.peers.note_response(hello.clone(), receiver));
+    note_news(node, &hello);
     Some(hello)
 }
 
@@ -138,38 +149,20 @@ pub(crate) async fn greet(node: &RaftNode, address: &str, limit: Duration) -> Op
 /// old release could not, and gets the reason in words.
 pub(crate) fn respond(node: &RaftNode, other: Hello) -> RpcResponse {
     node.as_receiver(|receiver| node.peers.note_request(other.clone(), receiver));
+    note_news(node, &other);
     match other.level < command_levels::OLDEST {
         true => RpcResponse::refused(OldRelease(other.address)),
-        false => RpcResponse::Hello(hello(node, Some((other.id, &other.address)))),
+        false => RpcResponse::Hello(node.hello(Some((other.id, &other.address)))),
     }
 }
 
-/// What this node says about itself, to the node with this id and address if these are known.
-pub(crate) fn hello(node: &RaftNode, to: Option<(NodeId, &str)>) -> Hello {
-    let membership = node.membership();
-    let leader = node.leader();
-    let details = Details {
-        cluster: node.peers.cluster().into(),
-        identity_state: node.peers.identity_state(),
-        leader,
-        expects_at: to.and_then(|(id, address)| node.address_of(id).filter(|accepted| accepted != address)),
-        knows_predecessor: to.is_some_and(|(id, address)| {
-            membership
-                .nodes()
-                .any(|(other, member)| *other != id && member.addr == address)
-        }),
-        n_lost_to_leader: leader.map_or(0, |leader| node.lost_to_leader.count(leader)),
-        usable_space: node.disk.lock().budget.map(|budget| budget.disk.usable),
-    };
-    Hello {
-        id: node.id(),
-        address: node.address.clone(),
-        // Read in this order: the group of a node that is not new never changes.
-        is_new: node.log.is_pristine(),
-        group: node.identity.group(),
-        members: membership.nodes().map(|(id, _)| *id).collect(),
-        listed: node.listed.load().newest().iter().cloned().collect(),
-        level: command_levels::KNOWN,
-        details: Box::new(details),
+/// Notes what an introduction says beside who its sender is. That counts also if the sender is not accepted.
+fn note_news(node: &RaftNode, other: &Hello) {
+    if node.log.is_pristine() {
+        let mut holders = node.holders.lock();
+        holders.note(other, &node.address, node.peers.cluster());
+    }
+    if other.intent().is_stopping {
+        node.member_stops.notify_one();
     }
 }

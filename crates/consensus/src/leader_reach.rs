@@ -8,8 +8,9 @@ use tracing::warn;
 
 use crate::elections::{HANDOVER_TIMEOUT, step_down};
 use crate::messages::Hello;
+use crate::policy::elections::is_quorum;
 use crate::problem::StoreProblem;
-use crate::raft_node::{RaftNode, is_quorum};
+use crate::raft_node::RaftNode;
 use crate::raft_peers::{AskError, Seen};
 use crate::raft_types::NodeId;
 

@@ -20,9 +20,9 @@
 //! | | `tasks`, `supervision` | starts the background tasks, and stops the store when one ends |
 //! | RPC | `messages`, `appendix`, `as_bytes` | requests and responses, and their encoding |
 //! | | `raft_peers`, `rpc_handler` | sends requests; handles those of other members |
-//! | members | `policy` | who belongs to the group, whatever happens to disks, addresses and member lists; readiness. Pure |
+//! | members | `policy` | who belongs to the group, votes and leads, whatever happens to disks, addresses and member lists; readiness. Pure |
 //! | | `identity`, `configured_members`, `introductions` | this node's id and member list, and what nodes tell each other of them |
-//! | | `bootstrap`, `membership` | creates the group; adds, promotes and removes members |
+//! | | `bootstrap`, `membership`, `stopping` | creates the group; adds, promotes and removes members; hands a vote over at a graceful shutdown |
 //! | disk | `log`, `frames`, `compaction` | the Raft log, and when a snapshot replaces its old part |
 //! | | `state` | the state machine in redb, its snapshots, and the feed of changes |
 //! | | `directory`, `restart`, `damage` | opens the files, prepares them for openraft, or says why they are unusable |
@@ -86,6 +86,7 @@ mod snapshot_handover;
 mod snapshots_in;
 mod state;
 mod status;
+mod stopping;
 mod store;
 mod supervision;
 pub mod tables;
@@ -106,6 +107,6 @@ pub use self::problem::{StoreProblem, StoreProblemKind};
 pub use self::raft_peers::{AskError, IsSender, SendError, Sending, Transport};
 pub use self::settings::{LOG_GROWTH, Settings};
 pub use self::state::{Contents, Update, is_redb_open};
-pub use self::status::{Figures, MemberStatus, Role, Status};
+pub use self::status::{Figures, MemberStatus, Role, SeatSetting, Status};
 pub use self::store::Store;
 pub use self::writes::COMMAND_MAX;

@@ -15,22 +15,23 @@
 //! B to win an election although only A and the former C had stored an acknowledged write. And a name server that
 //! forgets a node for a moment would shrink the group.
 //!
-//! So a voter is never removed only because it is down. `policy/next_step.rs` says when it loses its vote. A leader never
-//! removes itself: it gives up the lead when it is dropped.
+//! So the group never shrinks only because a voter is down. `policy/seats.rs` says when a vote moves to another member.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::{BasicNode, ChangeMembers, LogIdOptionExt, ServerState};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tracing::{info, warn};
 
 use crate::elections;
 use crate::error::StoreError;
-use crate::policy::next_step::{Here, Step, View, next_step};
+use crate::policy::next_step::{Step, next_step};
+use crate::policy::view::View;
 use crate::raft_node::RaftNode;
 use crate::raft_peers::AskError;
 use crate::raft_types::{Metrics, NodeId, Types};
@@ -48,7 +49,7 @@ pub(crate) async fn run(node: Arc<RaftNode>) {
         // The index is read before the sleep. Under steady writes, a member would hardly ever hold the very newest
         // entry.
         let last = node.metrics().last_log_index;
-        sleep(CHECK_INTERVAL).await;
+        let _ = timeout(CHECK_INTERVAL, node.member_stops.notified()).await;
         // Without a majority, a new member would wait for ever for the end of the change.
         if !node.is_leader() || node.is_leaving() || !node.may_append() || !node.sees_majority() {
             node.faults.clear(SUBJECT);
@@ -58,21 +59,21 @@ pub(crate) async fn run(node: Arc<RaftNode>) {
         let Ok(_changing) = node.changing_members.try_lock() else {
             continue;
         };
-        let view = view(&node, &node.metrics(), last);
-        if view
-            .lists
-            .successors_of(view.own)
-            .any(|id| view.up_to_date.contains(&id))
-        {
-            info!("gives up the lead, because most other voters have dropped this node from their lists");
-            elections::step_down(&node).await;
-            continue;
-        }
-        let Some(step) = next_step(&view) else {
+        let choose = || next_step(&view(&node, last));
+        let Some(step) = choose() else {
             node.faults.clear(SUBJECT);
             continue;
         };
-        match timeout(STEP_TIMEOUT, take(&node, step.clone())).await {
+        // A member that begins to stop now either hears of the choice, or is heard of before the second look.
+        let sets_voters = matches!(step, Step::Vote(_));
+        node.has_chosen_voters.store(sets_voters, Ordering::SeqCst);
+        let taken = match choose().as_ref() == Some(&step) {
+            true => Some(timeout(STEP_TIMEOUT, take(&node, step.clone())).await),
+            false => None,
+        };
+        node.has_chosen_voters.store(false, Ordering::SeqCst);
+        let Some(taken) = taken else { continue };
+        match taken {
             Ok(Ok(())) => info!(?step, "the members of the store change"),
             Ok(Err(reason)) => {
                 if node.faults.set(
@@ -92,36 +93,13 @@ pub(crate) async fn run(node: Arc<RaftNode>) {
 
 /// Collects what the leader knows of the members. `last` is the index of the entry that a member must hold to be up to
 /// date.
-fn view(node: &RaftNode, metrics: &Metrics, last: Option<u64>) -> View {
-    let others = node.peers.present().into_iter().map(|other| {
-        let here = Here {
-            id: other.id,
-            fits: other.lists(&node.address) && !node.is_of_other_group(&other),
-        };
-        (other.address, here)
-    });
-    let own = Here {
-        id: node.id(),
-        fits: true,
-    };
+fn view(node: &RaftNode, last: Option<u64>) -> View {
+    let metrics = node.metrics();
     let positions = metrics.replication.iter().flatten();
     let up_to_date = positions.filter(|(id, at)| at.index() >= last && node.progress.is_accepting(**id));
-    let (membership, seen) = (metrics.membership_config.membership().clone(), node.peers.seen());
-    let members = || membership.nodes().map(|(id, _)| *id);
-    let silence = |id: NodeId| {
-        let seen = seen.values().find(|seen| seen.hello.id == id);
-        (id, seen.map_or(node.began, |seen| seen.at).elapsed())
-    };
     View {
-        own: node.id(),
-        expected_members: node.expected_members,
-        silence: members().map(silence).collect(),
-        accepting: members().filter(|id| node.progress.is_accepting(*id)).collect(),
-        listed: node.listed.load().as_ref().clone(),
-        lists: node.voter_lists(),
-        here: others.chain([(node.address.clone(), own)]).collect(),
         up_to_date: up_to_date.map(|(id, _)| *id).chain([node.id()]).collect(),
-        membership,
+        ..node.view()
     }
 }
 
@@ -158,7 +136,7 @@ pub enum MembershipError {
     /// The id is unknown.
     #[error("no member of the store has the id {0:016x}")]
     NoSuchMember(NodeId),
-    /// A leader never removes itself.
+    /// The member to remove leads.
     #[error("this member is the leader; stop it first, and ask another member")]
     IsLeader,
     /// The member at this address would be added again.
@@ -177,6 +155,11 @@ pub enum MembershipError {
 async fn take(node: &RaftNode, step: Step) -> Result<(), MembershipError> {
     let entry = |id, address: &String| BTreeMap::from([(id, BasicNode::new(address))]);
     let change = match step {
+        Step::StepDown => {
+            info!("gives up the lead, because most other voters have dropped this node from their lists");
+            elections::step_down(node).await;
+            return Ok(());
+        }
         Step::Finish(voters) | Step::Vote(voters) => ChangeMembers::ReplaceAllVoters(voters),
         Step::Move(id, address) => ChangeMembers::SetNodes(entry(id, &address)),
         Step::Add(id, address) => ChangeMembers::AddNodes(entry(id, &address)),

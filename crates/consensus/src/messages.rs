@@ -155,6 +155,10 @@ impl Hello {
     pub(crate) fn lists(&self, address: &str) -> bool {
         self.listed.iter().any(|listed| listed == address)
     }
+
+    pub(crate) fn intent(&self) -> &Intent {
+        &self.details.standing.intent
+    }
 }
 
 /// What a member says about its identity, its leader and the receiver.
@@ -171,9 +175,33 @@ pub(crate) struct Details {
     pub(crate) knows_predecessor: bool,
     /// Number of the sender's writes and probes in a row that its leader has not answered.
     pub(crate) n_lost_to_leader: u8,
-    /// The bytes that the sender's store can use on its disk. `None` from versions up to 0.8.0, and if its system does not say.
     #[serde(with = "crate::appendix", skip_serializing_if = "is_default")]
+    pub(crate) standing: Standing,
+}
+
+/// What a member can do for the group.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Standing {
+    /// The bytes that the sender's store can use on its disk. `None` if its system does not say.
     pub(crate) usable_space: Option<u64>,
+    /// The default from members below [`seats::LEVEL`](crate::policy::seats::LEVEL).
+    #[serde(with = "crate::appendix", skip_serializing_if = "is_default")]
+    pub(crate) intent: Intent,
+}
+
+/// What decides who votes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Intent {
+    /// See [`Settings::expected_members`](crate::Settings::expected_members).
+    pub(crate) expected_members: Option<usize>,
+    /// See [`ConfiguredMembers::is_binding`](crate::ConfiguredMembers::is_binding).
+    pub(crate) has_binding_list: bool,
+    /// True when the sender has the log up to its own joining, and does not lag.
+    pub(crate) is_current: bool,
+    /// True from the beginning of the sender's graceful shutdown.
+    pub(crate) is_stopping: bool,
+    /// True from when the sender knows of a change of the voters until it knows that the last entry for it is committed.
+    pub(crate) is_changing: bool,
 }
 
 /// Whether a process is the member that its data directory names. The texts are addresses.

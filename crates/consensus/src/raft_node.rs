@@ -9,7 +9,7 @@ use arc_swap::ArcSwap;
 use openraft::async_runtime::WatchReceiver;
 use openraft::{Config, ServerState, SnapshotPolicy};
 use parking_lot::Mutex;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use crate::command_levels::{self, Levels, SavedLevels};
@@ -21,13 +21,15 @@ use crate::identity::Identity;
 use crate::local_faults::LocalFaults;
 use crate::log::RaftLog;
 use crate::lost_messages::LostMessages;
-use crate::messages::{Hello, IdentityState, RpcRequest, RpcResponse};
+use crate::messages::{Details, Hello, IdentityState, Intent, RpcRequest, RpcResponse, Standing};
 use crate::policy::admission::Receiver;
-use crate::policy::dropped_voters::{Voter, VoterLists};
+use crate::policy::bootstrap::Holders;
+use crate::policy::elections::is_quorum;
+use crate::policy::view::View;
 use crate::problem::StoreProblem;
 use crate::progress::Progress;
 use crate::raft_peers::{AskError, RaftPeers};
-use crate::raft_types::{Membership, Metrics, NodeId, StoredMembership, address_in};
+use crate::raft_types::{Metrics, NodeId, StoredMembership, address_in};
 use crate::replication::{HEARTBEAT_INTERVAL, Replication};
 use crate::settings::Settings;
 use crate::snapshots_in::SnapshotsIn;
@@ -73,6 +75,10 @@ pub(crate) struct RaftNode {
     pub(crate) began: Instant,
     /// See [`Settings::expected_members`].
     pub(crate) expected_members: Option<usize>,
+    /// See [`Settings::list_lag`].
+    pub(crate) list_lag: Duration,
+    /// The nodes with a store that this one has heard of while it was empty.
+    pub(crate) holders: Mutex<Holders>,
     /// A store in the data directory that no member reads.
     pub(crate) unread_store: Option<PathBuf>,
     pub(crate) state: RaftState,
@@ -91,6 +97,12 @@ pub(crate) struct RaftNode {
     pub(crate) heartbeat_gaps: Mutex<HeartbeatGaps>,
     /// True when this node has once asked all members who they are.
     pub(crate) has_asked: AtomicBool,
+    /// True from the beginning of a graceful shutdown.
+    pub(crate) is_stopping: AtomicBool,
+    /// True from when this leader has chosen other voters until its attempt to set them ends.
+    pub(crate) has_chosen_voters: AtomicBool,
+    /// Wakes the task that changes the members, because one waits for that to stop.
+    pub(crate) member_stops: Notify,
     /// Number of reasons why this node must not lead now.
     pub(crate) leaving: Arc<AtomicU32>,
     /// True while this leader takes no writes, so that its successor can get the whole log.
@@ -161,6 +173,8 @@ impl RaftNode {
             membership_at_start: Arc::new(membership_at_start),
             began: Instant::now(),
             expected_members: settings.expected_members,
+            list_lag: settings.list_lag,
+            holders: Mutex::default(),
             unread_store,
             log,
             state: replication.state,
@@ -174,6 +188,9 @@ impl RaftNode {
             heard: Mutex::new(Instant::now()),
             heartbeat_gaps: Mutex::default(),
             has_asked: AtomicBool::new(false),
+            is_stopping: AtomicBool::new(false),
+            has_chosen_voters: AtomicBool::new(false),
+            member_stops: Notify::new(),
             leaving: replication.leaving,
             is_draining: AtomicBool::new(false),
             is_successor: AtomicBool::new(false),
@@ -219,21 +236,62 @@ impl RaftNode {
         });
     }
 
-    /// The member lists of all voters, as far as they answer.
-    pub(crate) fn voter_lists(&self) -> VoterLists {
-        let present = self.peers.present();
-        let voter = |id: NodeId| match id == self.id() {
-            true => Voter {
-                address: self.address.clone(),
-                list: Some(self.listed.load().newest().clone()),
-            },
-            false => Voter {
-                address: self.address_of(id).unwrap_or_default(),
-                list: (present.iter().find(|hello| hello.id == id))
-                    .map(|hello| hello.listed.iter().cloned().collect()),
-            },
+    /// What this node knows about the group and the nodes that answer.
+    pub(crate) fn view(&self) -> View {
+        self.view_with(self.peers.present())
+    }
+
+    /// The same if only these other nodes answer.
+    pub(crate) fn view_with(&self, mut others: Vec<Hello>) -> View {
+        others.retain(|other| !self.is_of_other_group(other));
+        let (membership, listed) = (self.membership(), self.listed.load().as_ref().clone());
+        View::new(self.hello(None), others, membership.membership().clone(), listed)
+    }
+
+    /// What this node says about itself, to the node with this id and address if these are known.
+    pub(crate) fn hello(&self, to: Option<(NodeId, &str)>) -> Hello {
+        let (membership, listed, leader) = (self.membership(), self.listed.load(), self.leader());
+        let intent = Intent {
+            expected_members: self.expected_members,
+            has_binding_list: listed.is_binding,
+            is_current: membership.membership().get_node(&self.id()).is_some() && !*self.is_behind.borrow(),
+            is_stopping: self.is_stopping.load(Ordering::SeqCst),
+            is_changing: self.is_changing_voters(),
         };
-        VoterLists(self.membership().voter_ids().map(|id| (id, voter(id))).collect())
+        let usable_space = self.disk.lock().budget.map(|budget| budget.disk.usable);
+        let details = Details {
+            cluster: self.peers.cluster().into(),
+            identity_state: self.peers.identity_state(),
+            leader,
+            expects_at: to
+                .and_then(|(id, address)| self.address_of(id).filter(|accepted| accepted != address)),
+            knows_predecessor: to.is_some_and(|(id, address)| {
+                membership
+                    .nodes()
+                    .any(|(other, member)| *other != id && member.addr == address)
+            }),
+            n_lost_to_leader: leader.map_or(0, |leader| self.lost_to_leader.count(leader)),
+            standing: Standing { usable_space, intent },
+        };
+        Hello {
+            id: self.id(),
+            address: self.address.clone(),
+            // Read in this order: the group of a node that is not new never changes.
+            is_new: self.log.is_pristine(),
+            group: self.identity.group(),
+            members: membership.nodes().map(|(id, _)| *id).collect(),
+            listed: listed.newest().iter().cloned().collect(),
+            level: command_levels::KNOWN,
+            details: Box::new(details),
+        }
+    }
+
+    fn is_changing_voters(&self) -> bool {
+        let (is_decided, metrics) = (self.has_chosen_voters.load(Ordering::SeqCst), self.raft.metrics());
+        let metrics = metrics.borrow_watched();
+        let [newest, committed] = [&metrics.membership_config, &metrics.committed_membership_config]
+            .map(|stored| stored.membership().get_joint_config());
+        is_decided || newest.len() > 1 || newest != committed
     }
 
     /// Why this process neither votes, leads nor writes, with the remedy. `None`: it takes part.
@@ -434,34 +492,5 @@ impl RaftNode {
             true => Ok(()),
             false => Err(StoreError::OlderMembers(older)),
         }
-    }
-}
-
-/// True when these members are a majority of the voters. During a change of the voters, of the old and of the new ones.
-pub(crate) fn is_quorum(membership: &Membership, members: &[NodeId]) -> bool {
-    let mut configs = membership.get_joint_config().iter();
-    configs.all(|voters| voters.iter().filter(|id| members.contains(id)).count() > voters.len() / 2)
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn a_change_of_the_voters_needs_a_majority_of_the_old_and_of_the_new_ones() {
-        let voters = |ids: &[NodeId]| ids.iter().copied().collect::<BTreeSet<_>>();
-        let joint = Membership::new_with_defaults(vec![voters(&[1, 2, 3]), voters(&[3, 4])], []);
-        for (members, expected) in [
-            (&[1, 2, 3][..], false),
-            (&[1, 3, 4], true),
-            (&[3, 4], false),
-            (&[1, 2, 3, 4], true),
-        ] {
-            assert_eq!(is_quorum(&joint, members), expected, "{members:?}");
-        }
-        let two = Membership::new_with_defaults(vec![voters(&[1, 2])], []);
-        assert!(!is_quorum(&two, &[1]), "half is no majority");
     }
 }

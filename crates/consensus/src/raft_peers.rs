@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
@@ -50,6 +51,11 @@ pub trait Transport: Send + Sync + 'static {
     ///
     /// [`Store::receive`]: crate::Store::receive
     fn send(&self, address: &str, message: Bytes) -> Sending;
+
+    /// True when a process listens at `address` itself, the main port of a member, and none at its peer port.
+    fn serves_alone(&self, _address: &str) -> BoxFuture<'static, bool> {
+        Box::pin(async { false })
+    }
 
     /// True while this node is so short of CPU time that messages may wait in it. It then waits longer for a silent leader.
     fn is_congested(&self) -> bool {
@@ -163,6 +169,11 @@ impl RaftPeers {
 
     pub(crate) fn set_identity_state(&self, identity_state: IdentityState) {
         *self.0.identity_state.write() = identity_state;
+    }
+
+    /// See [`Transport::serves_alone`].
+    pub(crate) async fn serves_alone(&self, address: &str) -> bool {
+        self.0.transport.serves_alone(address).await
     }
 
     /// See [`Transport::is_congested`].

@@ -9,6 +9,7 @@ use openraft::{LogIdOptionExt, ServerState};
 use crate::catching_up::committed_here;
 use crate::messages::{Appended, Envelope, RpcRequest, RpcResponse};
 use crate::policy::admission::{Rejection, check_cluster};
+use crate::policy::elections;
 use crate::raft_node::{LEADER_LEASE, RaftNode};
 use crate::raft_peers::IsSender;
 use crate::raft_types::{Position, last_of};
@@ -27,7 +28,7 @@ pub(crate) async fn handle(
     }
     // Only a response proves that another process has the id of this one. A request may be a late one of its predecessor.
     if envelope.from == node.id() {
-        return RpcResponse::Hello(introductions::hello(node, None));
+        return RpcResponse::Hello(node.hello(None));
     }
     if let RpcRequest::Hello(hello) = envelope.request {
         return introductions::respond(node, hello);
@@ -186,11 +187,10 @@ async fn admit(node: &RaftNode, envelope: &Envelope) -> Result<(), AdmitError> {
     Ok(())
 }
 
-/// True when this node hears no leader, and the candidate lacks no entry of this node.
 fn grants_pre_vote(node: &RaftNode, position: Option<Position>) -> bool {
     let hears_leader = match node.metrics().state {
         ServerState::Leader => !node.is_leaving(),
         _ => node.silence() <= LEADER_LEASE,
     };
-    !hears_leader && position >= node.log.last()
+    elections::grants_pre_vote(hears_leader, node.log.last(), position)
 }

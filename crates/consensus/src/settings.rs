@@ -1,6 +1,7 @@
 //! The settings of the store.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use crate::configured_members::ConfiguredMembers;
 
@@ -19,8 +20,10 @@ pub struct Settings {
     /// The members that the settings name.
     pub listed: ConfiguredMembers,
     /// The number of members of which a majority must be here to bootstrap the store, if the list is shorter. An empty node
-    /// needs it if its list is not binding. Such a list never takes the store below this number of voters.
+    /// needs it if its list is not binding. With such a list, it is also the number of members that vote.
     pub expected_members: Option<usize>,
+    /// Longest time until other nodes have read a change of the member list. Zero for a list that cannot change.
+    pub list_lag: Duration,
     /// Growth of the log after which a snapshot marker is written and old entries go, in bytes. Default [`LOG_GROWTH`].
     /// Texts move to a file of their own when they have an eighth of this size.
     pub log_growth: u64,

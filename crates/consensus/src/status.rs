@@ -6,9 +6,11 @@ use openraft::ServerState;
 use serde::Serialize;
 
 use crate::messages::IdentityState;
+use crate::policy::elections::is_quorum;
 use crate::policy::readiness::Starting;
+use crate::policy::seats::is_spare;
 use crate::problem::StoreProblem;
-use crate::raft_node::{RaftNode, is_quorum};
+use crate::raft_node::RaftNode;
 use crate::raft_peers::Seen;
 use crate::raft_types::{Membership, NodeId};
 use crate::{bootstrap, disk_guard, identity_problems, leader_reach};
@@ -87,7 +89,7 @@ pub enum Role {
     Off,
     /// Belongs to no group yet, or is a clone of a member.
     Waiting,
-    /// Receives all data, but has no vote yet.
+    /// Receives all data, but has no vote.
     Learner,
     /// Votes, and follows a leader.
     Follower,
@@ -105,8 +107,11 @@ pub struct MemberStatus {
     pub id: String,
     /// The last known address.
     pub address: String,
-    /// True when the member votes; else it is still receiving data.
+    /// True when the member votes.
     pub votes: bool,
+    /// For a member that has all data and no vote because all seats are taken: what would give it one.
+    #[serde(skip)]
+    pub needs: Option<SeatSetting>,
     /// Position up to which the member holds the log. Only the leader knows this.
     pub position: Option<u64>,
     /// True when the member has answered this node a moment ago.
@@ -117,12 +122,25 @@ pub struct MemberStatus {
     pub equal: Option<bool>,
 }
 
+/// The setting that says how many members vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeatSetting {
+    /// The length of the member list of most voters.
+    MemberList,
+    /// The largest `expected_members` among the voters.
+    ExpectedMembers,
+}
+
 /// The state of the store at this node.
 pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
     let metrics = node.metrics();
     let membership = metrics.membership_config.membership();
     let voters: Vec<NodeId> = membership.voter_ids().collect();
-    let seen = node.peers.seen();
+    let (seen, view) = (node.peers.seen(), node.view());
+    let setting = match view.listed.is_binding {
+        true => SeatSetting::MemberList,
+        false => SeatSetting::ExpectedMembers,
+    };
     let members = membership.nodes().map(|(id, member)| {
         let found = seen.values().find(|seen| seen.hello.id == *id);
         let position = metrics
@@ -133,6 +151,7 @@ pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
             id: as_text(*id),
             address: found.map_or(&member.addr, |seen| &seen.hello.address).clone(),
             votes: voters.contains(id),
+            needs: is_spare(&view, *id).then_some(setting),
             position: position.map(|position| position.index),
             answers: *id == node.id() || found.is_some_and(Seen::is_present),
             stalled: node.progress.stall(*id).is_some(),
@@ -148,7 +167,7 @@ pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
     problems.extend(problems_of_replica(node, membership));
     if !node.peers.is_suspended() {
         problems.extend(problems_of_members(node, membership, &members, &seen));
-        problems.extend(identity_problems::of_lists(node));
+        problems.extend(identity_problems::of_lists(node, &view));
     }
     problems.extend(leader_reach::problem(node));
     problems.extend(membership.nodes().filter_map(|(id, _)| {
@@ -188,17 +207,10 @@ pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
 
 /// Applies a rule of readiness to what this node knows.
 pub(crate) fn judge_start<T>(node: &RaftNode, rule: fn(Starting<'_>) -> T) -> T {
-    let mut present = node.peers.present();
-    present.retain(|other| !node.is_of_other_group(other));
     rule(Starting {
-        id: node.id(),
-        address: &node.address,
-        identity_state: &node.peers.identity_state(),
-        membership: node.membership().membership(),
-        hears_leader: node.leader().is_some(),
+        view: &node.view(),
         awaits_list: bootstrap::awaits_list(node),
         has_unread_store: bootstrap::has_only_unread_store(node),
-        present: &present,
     })
 }
 

@@ -39,7 +39,9 @@ use crate::state::{Contents, Raft, Reader};
 use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
 use crate::writes::Writes;
-use crate::{directory, elections, log_conflict, membership, newer_users, restart, rpc_handler, tasks};
+use crate::{
+    directory, elections, log_conflict, membership, newer_users, restart, rpc_handler, stopping, tasks,
+};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -440,12 +442,13 @@ impl Store {
         })
     }
 
-    /// Gives up the lead, if this node has it, and waits until another member leads. The node still takes writes.
+    /// Prepares a graceful shutdown. Hands the vote of this node to a learner if one can take it, for at most 20 s. Then gives up
+    /// the lead, and waits until another member has it. The node still takes writes.
     #[inline(never)]
     pub fn hand_over(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if let Some(running) = self.running() {
-                elections::hand_over(&running.node).await;
+                stopping::hand_over(&running.node).await;
             }
         })
     }

@@ -27,7 +27,7 @@ pub enum UnreadyReason {
     AwaitsVote,
     /// This node has no data of the store, and a ready member has them.
     EmptyStore,
-    /// The member list is too short to create a store.
+    /// The member list may lack members, so this node creates no store.
     AwaitsMemberList,
     /// This node runs on a copy of another node's data directory.
     ClonedDirectory,
@@ -80,7 +80,7 @@ impl UnreadyReason {
             ),
             Self::AwaitsMemberList => (
                 "awaitsMemberList",
-                "the member list is too short to create a store",
+                "the member list may lack members, so this node creates no store",
             ),
             Self::ClonedDirectory => (
                 "clonedDirectory",

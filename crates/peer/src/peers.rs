@@ -292,6 +292,11 @@ impl Transport for Peers {
                 .map_err(SendError::new)
         })
     }
+
+    fn serves_alone(&self, address: &str) -> BoxFuture<'static, bool> {
+        let (peering, address) = (self.0.clone(), SmolStr::new(address));
+        Box::pin(async move { transport::serves_alone(&peering, &address).await })
+    }
 }
 
 /// Adds the metrics of the connections to other members. A single node has only the flag.

@@ -158,7 +158,7 @@ pub struct StoreMember {
     pub id: String,
     /// Its last known address.
     pub address: String,
-    /// False while it is still receiving data.
+    /// False while it is still receiving data, or all seats are taken.
     pub votes: bool,
     /// The index up to which it holds the log. Only the leader knows it.
     pub position: Option<U64>,

@@ -276,6 +276,8 @@ pub enum ProblemKind {
     InterfaceUnregistered,
     /// A note: the member is drained, so it sends its clients to the others.
     NodeDrained,
+    /// A note: the member has all data of the store, and no vote. `message` is what would give it one: `expected_members` or `members`.
+    NodeWithoutVote,
     /// A note: `count` instances of the service are unhealthy, which is at least as many as are healthy.
     ManyUnhealthy,
     /// A kind of a later version.
@@ -314,6 +316,7 @@ impl ProblemKind {
                 | Self::WebhookFailing
                 | Self::InterfaceUnregistered
                 | Self::NodeDrained
+                | Self::NodeWithoutVote
                 | Self::ManyUnhealthy
         )
     }

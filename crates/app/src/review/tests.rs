@@ -53,6 +53,7 @@ async fn application(dir: &TempDir) -> Application {
         seed: 1,
         cluster: "test".into(),
         expected_members: None,
+        list_lag: Duration::ZERO,
     };
     let store = Store::unopened();
     store.start(settings, Arc::new(NoPeers)).await.unwrap();

@@ -2,7 +2,7 @@
 
 use rollcall_api_types::Time;
 use rollcall_api_types::naming::{Problem, ProblemCode, ProblemKind};
-use rollcall_consensus::Role;
+use rollcall_consensus::{Role, SeatSetting};
 use rollcall_core::ConfigurationKey;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_node::Node;
@@ -27,6 +27,7 @@ const CHECKS: &[Check] = &[
     Check::Filtered(services_down),
     Check::Unfiltered(members_and_leader),
     Check::Unfiltered(drained_members),
+    Check::Unfiltered(members_without_vote),
     Check::Unfiltered(pushes_off),
     Check::Unfiltered(unconfirmed_lists),
     Check::Unfiltered(refused_applications),
@@ -100,6 +101,21 @@ fn drained_members(reports: &Reports<'_>) -> Vec<Problem> {
     drained
         .map(|member| Problem::at(&member.address, ProblemKind::NodeDrained))
         .collect()
+}
+
+fn members_without_vote(reports: &Reports<'_>) -> Vec<Problem> {
+    let members = reports.asked.app.store().status().members.into_iter();
+    let notes = members.filter_map(|member| {
+        let setting = match member.needs? {
+            SeatSetting::ExpectedMembers => "expected_members",
+            SeatSetting::MemberList => "members",
+        };
+        Some(Problem {
+            message: Some(setting.into()),
+            ..Problem::at(&member.address, ProblemKind::NodeWithoutVote)
+        })
+    });
+    notes.collect()
 }
 
 fn pushes_off(reports: &Reports<'_>) -> Vec<Problem> {

@@ -7,6 +7,7 @@ use crate::naming::selection::{arguments_for, short_name};
 use crate::output::counted;
 use crate::output::times::{age, exact};
 
+const OTHER_LIST: &str = "has another member list than a peer, or cannot use the newest one";
 const AWAITS_IMPORT: &str = "the cluster awaits an import, so reads of missing configurations get 503";
 const BRIDGE_FAILING: &str =
     "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail";
@@ -137,9 +138,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::SecretsUndecryptable => format!("{node} lacks the encryption key for {versions} of secrets"),
         Kind::CertificateExpires => format!("the certificate of {node} for {message} expires at {until}"),
         Kind::MemoryHigh => format!("{node} uses more than 70 % of memory_limit"),
-        Kind::MemberListsDiffer => {
-            format!("{node} has another member list than a peer, or cannot use the newest one")
-        }
+        Kind::MemberListsDiffer => format!("{node} {OTHER_LIST}"),
         Kind::LoginsDiffer => format!("{node} serves everybody, while other nodes ask for a login"),
         Kind::PeerPortOpen => format!("{node} accepts members without a cluster secret"),
         Kind::PushesOff => "pushes are switched off, so subscribers learn of changes late".into(),
@@ -153,8 +152,16 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook{aside}"),
         Kind::InterfaceUnregistered => format!("{name} has {callers}, but only its application registers"),
         Kind::NodeDrained => format!("{node} is drained"),
+        Kind::NodeWithoutVote => format!("{node} has no vote in the store, and stands by for one"),
         Kind::ManyUnhealthy => format!("at least half of the instances of {name} are unhealthy"),
         Kind::Other => "one that only a newer release knows".into(),
+    }
+}
+
+fn way_to_a_vote(problem: &Problem) -> &'static str {
+    match problem.message.as_deref() {
+        Some("members") => "For a further vote, put it into the member lists of the voters",
+        _ => "For a further vote, raise expected_members at a voter",
     }
 }
 
@@ -250,6 +257,7 @@ fn advice(problem: &Problem) -> String {
         Kind::WebhookFailing => "See `rollcall webhooks`".into(),
         Kind::InterfaceUnregistered | Kind::ManyUnhealthy => advice_on_instances(problem, &subject),
         Kind::NodeDrained => format!("It avoids gRPC clients. `rollcall drain {node} --undo` ends that"),
+        Kind::NodeWithoutVote => way_to_a_vote(problem).into(),
         Kind::Other => "See `rollcall --version`".into(),
     }
 }

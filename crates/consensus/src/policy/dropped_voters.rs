@@ -40,14 +40,25 @@ impl VoterLists {
     }
 
     /// True when most of the other voters have dropped this one.
-    pub(crate) fn is_dropped(&self, id: NodeId) -> bool {
+    fn is_dropped_by_others(&self, id: NodeId) -> bool {
         let tally = self.tally(id);
         tally.dropping.len() > tally.keeping.len()
     }
 
+    /// The same, or most of all voters have. That is enough to take the lead or the vote of this one, for another to have it.
+    pub(crate) fn is_dropped(&self, id: NodeId) -> bool {
+        self.is_dropped_by_others(id) || self.0.get(&id).is_some_and(|voter| self.lack(&voter.address))
+    }
+
+    /// True when the lists of most voters lack this address.
+    pub(crate) fn lack(&self, address: &str) -> bool {
+        let lists = self.0.values().filter_map(|voter| voter.list.as_ref());
+        lists.filter(|list| !list.contains(address)).count() * 2 > self.0.len()
+    }
+
     /// True when the lists let `leader` remove this voter. Where all have dropped each other, the lead decides nothing.
     pub(crate) fn may_remove(&self, leader: NodeId, id: NodeId) -> bool {
-        self.is_dropped(id) && !self.is_dropped(leader)
+        self.is_dropped_by_others(id) && !self.is_dropped(leader)
     }
 
     /// The voters to which this one must yield the lead: if it is dropped, those that answer and are not.

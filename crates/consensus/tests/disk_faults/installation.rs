@@ -52,6 +52,7 @@ impl Net {
             },
             cluster: "production".into(),
             expected_members: None,
+            list_lag: Duration::ZERO,
             log_growth: 100_000,
             seed: address.len() as u64,
         };

@@ -59,6 +59,7 @@ async fn open(dir: &Path) -> Result<Store, OpenError> {
         address,
         cluster: "production".into(),
         expected_members: None,
+        list_lag: Duration::ZERO,
         log_growth: 3 << 20,
         seed: 1,
     };

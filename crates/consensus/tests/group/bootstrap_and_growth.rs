@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use rollcall_consensus::{Readiness, Role};
+use rollcall_consensus::Role;
 use tokio::time::{sleep, timeout};
 
 use crate::net::{Cluster, HELLO, put, read, refusal, request_kind};
@@ -269,20 +269,16 @@ async fn a_removal_that_would_end_the_quorum_is_refused() {
     put(&cluster.store(leader), "a", b"1").await;
 }
 
+/// DE-12
 #[tokio::test(start_paused = true)]
-async fn a_new_member_votes_beside_a_dead_one_that_stays_listed() {
+async fn a_new_member_takes_the_vote_of_a_dead_one_that_stays_listed() {
     let (mut cluster, _) = with_a_dead_voter().await;
     cluster.list(&[0, 1, 2, 3]);
     cluster.run(3).await;
-    sleep(Duration::from_secs(30)).await;
-    assert_eq!(cluster.store(3).readiness(), Readiness::Withheld);
-    cluster
-        .until(|| cluster.store(3).readiness() == Readiness::Granted)
-        .await;
-    let members = cluster.status(3).members;
-    assert_eq!(members.iter().filter(|member| member.votes).count(), 4);
-    cluster.list(&[0, 1, 3]);
-    cluster.settled(&[0, 1, 3]).await;
+    cluster.until_ready(3).await;
+    assert_eq!(cluster.voters_at(3), ["node0:1", "node1:1", "node3:1"]);
+    cluster.kill(1).await;
+    put(&cluster.store(3), "a", b"1").await;
 }
 
 #[tokio::test(start_paused = true)]

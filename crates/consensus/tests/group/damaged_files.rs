@@ -24,6 +24,7 @@ pub(crate) async fn open(cluster: &Cluster) -> Result<Store, OpenError> {
         listed: cluster.listed(),
         cluster: "production".into(),
         expected_members: None,
+        list_lag: std::time::Duration::ZERO,
         log_growth: LOG_GROWTH,
         seed: 1,
     };

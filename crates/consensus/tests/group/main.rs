@@ -18,6 +18,7 @@ mod one_row;
 #[path = "../publication/mod.rs"]
 mod publication;
 mod running_faults;
+mod seats;
 mod simulation;
 mod snapshots;
 mod texts;

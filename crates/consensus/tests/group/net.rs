@@ -9,8 +9,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::instances::{Command as Instances, Key, Versioned};
 use rollcall_consensus::{
-    Change, Command, ConfiguredMembers, Outcome, Role, SendError, Sending, Settings, Status, Store,
-    StoreError, StoreProblemKind, Transport, Update,
+    Change, Command, ConfiguredMembers, Outcome, Readiness, Role, SendError, Sending, Settings, Status,
+    Store, StoreError, StoreProblemKind, Transport, Update,
 };
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
@@ -180,7 +180,7 @@ impl Net {
 pub(crate) struct Cluster {
     pub(crate) net: Arc<Net>,
     dir: TempDir,
-    name: &'static str,
+    pub(crate) name: &'static str,
     listed: Vec<String>,
     /// See [`ConfiguredMembers::is_binding`]. Counts from the next list on.
     pub(crate) is_binding: bool,
@@ -188,6 +188,8 @@ pub(crate) struct Cluster {
     own_lists: BTreeMap<usize, ConfiguredMembers>,
     /// See [`Settings::expected_members`].
     pub(crate) expected_members: Option<usize>,
+    /// See [`Settings::list_lag`].
+    pub(crate) list_lag: Duration,
     running: Mutex<BTreeMap<usize, Store>>,
     /// See [`Settings::log_growth`].
     pub(crate) log_growth: u64,
@@ -232,6 +234,7 @@ impl Cluster {
             own_lists: BTreeMap::new(),
             disks: BTreeMap::new(),
             expected_members: None,
+            list_lag: Duration::ZERO,
             running: Mutex::default(),
             log_growth: rollcall_consensus::LOG_GROWTH,
             random: Mutex::new(fastrand::Rng::with_seed(seed)),
@@ -312,6 +315,7 @@ impl Cluster {
             cluster: self.name.into(),
             listed: self.listed_at(node),
             expected_members: self.expected_members,
+            list_lag: self.list_lag,
             log_growth: self.log_growth,
             seed: self.seed(),
         };
@@ -463,6 +467,23 @@ impl Cluster {
             }
             sleep(Duration::from_millis(20)).await;
         }
+    }
+
+    /// Waits as an orchestrator does for a new node.
+    pub(crate) async fn until_ready(&self, node: usize) {
+        let is_ready =
+            || self.status(node).leader.is_some() && self.store(node).readiness() != Readiness::Withheld;
+        self.until(is_ready).await;
+    }
+
+    /// The addresses of the voters, as one node knows them.
+    pub(crate) fn voters_at(&self, node: usize) -> Vec<String> {
+        let voters = self
+            .status(node)
+            .members
+            .into_iter()
+            .filter(|member| member.votes);
+        Vec::from_iter(BTreeSet::from_iter(voters.map(|member| member.address)))
     }
 
     /// The number of the node that leads.

@@ -65,6 +65,7 @@ pub(crate) async fn run(dir: &Path) {
         },
         cluster: "production".into(),
         expected_members: None,
+        list_lag: std::time::Duration::ZERO,
         log_growth: LOG_GROWTH,
         seed: fastrand::u64(..),
     };

@@ -24,7 +24,6 @@ use tracing::{info, warn};
 
 use super::dual_stack::drop_second_family;
 use crate::discovery::last_member_list::LastMemberList;
-use crate::raft::replicated_store::listed;
 
 /// Time between two reads of the file.
 const FILE_INTERVAL: Duration = Duration::from_secs(1);
@@ -244,7 +243,7 @@ impl MemberList {
         Box::pin(async move {
             let mut trouble = self.trouble.take();
             counts.is_stale.store(trouble.is_some(), Ordering::Relaxed);
-            let mut resting = Resting::default();
+            let (mut resting, mut was_dropped) = (Resting::default(), false);
             loop {
                 sleep(self.interval).await;
                 let read = match self.place.read().await {
@@ -259,6 +258,7 @@ impl MemberList {
                     }
                     _ => None,
                 };
+                was_dropped |= without_self.is_some();
                 match read {
                     Ok(members) => {
                         if trouble.take().is_some() {
@@ -267,6 +267,9 @@ impl MemberList {
                         if self.take(members, &exec) {
                             counts.counts.changes.add();
                             self.keep().await;
+                        }
+                        if std::mem::take(&mut was_dropped) {
+                            exec.with_node(|node, turn| node.peers.note_listed_anew(turn));
                         }
                     }
                     Err(error) => {
@@ -309,6 +312,26 @@ impl MemberList {
             self.members = members;
         }
         taken.is_ok()
+    }
+}
+
+/// The member list for the store. Only a file or a setting says how many members vote: a name server may forget one for a
+/// while, or keep one that has stopped.
+pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> ConfiguredMembers {
+    ConfiguredMembers {
+        members: members.iter().map(SmolStr::to_string).collect(),
+        is_binding: matches!(source, MemberSource::Fixed | MemberSource::File(_)),
+        without_self: None,
+    }
+}
+
+/// Longest time until a node has read a change at this source.
+pub(crate) fn lag(source: &MemberSource) -> Duration {
+    match source {
+        MemberSource::Fixed => Duration::ZERO,
+        MemberSource::File(_) => FILE_INTERVAL + REST,
+        MemberSource::AddressServer { interval, .. } => *interval,
+        MemberSource::Name(_) => 2 * NAME_INTERVAL,
     }
 }
 

@@ -7,20 +7,21 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use rollcall_consensus::{
-    ConfiguredMembers, Failure, LOG_GROWTH, OpenError, Role, SendError, Sending, Settings, Status, Store,
-    StoreProblemKind, Transport,
+    Failure, LOG_GROWTH, OpenError, Role, SendError, Sending, Settings, Status, Store, StoreProblemKind,
+    Transport,
 };
 use rollcall_core::Count;
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::executor::Executor;
+use rollcall_settings::Config;
 use rollcall_settings::data_dir_names::FileNames;
-use rollcall_settings::{Config, MemberSource};
 use smol_str::SmolStr;
 use tokio::runtime::{Handle, Runtime};
 use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::error;
 
+use crate::discovery::member_list::{lag, listed};
 use crate::peers::Peers;
 
 /// Longest time to end the store.
@@ -78,6 +79,10 @@ impl Transport for StoreTransport {
         Box::pin(async move { task.await.map_err(SendError::new)? })
     }
 
+    fn serves_alone(&self, address: &str) -> BoxFuture<'static, bool> {
+        self.peers.serves_alone(address)
+    }
+
     fn is_congested(&self) -> bool {
         self.exec.node().overload.is_congested()
     }
@@ -125,6 +130,7 @@ impl ReplicatedStore {
             cluster: config.node.cluster_name.to_string(),
             listed: listed(members, &config.member_source),
             expected_members: config.expected_members,
+            list_lag: lag(&config.member_source),
             log_growth: LOG_GROWTH,
             seed,
         };
@@ -194,16 +200,6 @@ async fn open(
             is_told = true;
         }
         tokio::time::sleep(RETRY).await;
-    }
-}
-
-/// The member list for the store. Only a file or a setting may remove a voter that answers: a name server may forget one
-/// for a while.
-pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> ConfiguredMembers {
-    ConfiguredMembers {
-        members: members.iter().map(SmolStr::to_string).collect(),
-        is_binding: matches!(source, MemberSource::Fixed | MemberSource::File(_)),
-        without_self: None,
     }
 }
 

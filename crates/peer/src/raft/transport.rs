@@ -14,9 +14,10 @@ use http::{HeaderMap, Request, StatusCode};
 use http_body_util::{BodyExt, Full, Limited};
 use rollcall_core::{MemberId, Millis};
 use rollcall_distro::message::{Seal, Sealed, check_clocks};
+use rollcall_net::sockets::Tcp;
 use smol_str::SmolStr;
 
-use crate::dial;
+use crate::dial::{self, DialError};
 use crate::error::RequestError;
 use crate::handshake::cluster_secret::{self, Sent};
 use crate::handshake::seal_header::{SEAL, from_headers, to_header};
@@ -60,6 +61,16 @@ pub(crate) async fn send(
             Err(RequestError::Unproven)
         }
     }
+}
+
+/// True when the main port at this advertised address takes a connection, and then the peer port refuses one. A member of a
+/// cluster opens both together, and closes its main port first.
+pub(crate) async fn serves_alone(peering: &Peering, address: &SmolStr) -> bool {
+    let Ok(target) = peering.routes.target(address) else {
+        return false;
+    };
+    dial::connect(&Tcp, address).await.is_ok()
+        && matches!(dial::connect(&Tcp, &target).await, Err(DialError::Refused))
 }
 
 /// Serves a message of another member.

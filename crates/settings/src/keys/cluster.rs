@@ -33,7 +33,7 @@ topic! {
     expected_members: usize = optional "none", "number", count(1, MAX_MEMBERS as u64),
         "size of the cluster, 1 to 256. Empty nodes [create a store](../operate/members.md#who-belongs-to-the-store) only when a \
          majority of this number answers. With `member_dns` or `address_server`, an empty node does not start without it, and \
-         such a list never takes the store below it";
+         it is the number of members that vote";
     peer_addresses: Vec<String> = optional "none", "list of member=host:port", any_list,
         "peer ports at other places than `peer_port` says, for relays between members";
     cluster_name: String = value "rollcall", "text", cluster_name, "name of the cluster, the same at all members";

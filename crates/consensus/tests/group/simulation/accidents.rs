@@ -184,7 +184,16 @@ impl World {
             self.new_address(),
         ];
         let mut other = self.neighbour(&addresses);
-        for number in 0..3 {
+        // The node at the reused address hears of our store, so with our cluster name it helps to create none.
+        let order = if other.name == self.cluster.name {
+            [1, 2, 0]
+        } else {
+            [0, 1, 2]
+        };
+        for number in order {
+            if number == 0 && other.is_up(1) {
+                other.settled(&[1, 2]).await;
+            }
             other.run(number).await;
             self.pause(0..4_000).await;
         }

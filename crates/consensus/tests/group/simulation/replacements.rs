@@ -22,7 +22,7 @@ impl World {
         for &old in nodes {
             self.stop(old).await;
             let new = self.add_machine();
-            // The name server may still have the old machine when the new one could vote.
+            // The name server may still have the old machine when the new one can vote.
             let is_late = self.random.bool();
             if is_late {
                 self.pause(3_000..6_000).await;
@@ -50,6 +50,9 @@ impl World {
             if self.random.bool() {
                 self.list_without(Some(old));
                 self.pause(0..3_000).await;
+            }
+            if self.random.bool() {
+                self.cluster.store(old).hand_over().await;
             }
             self.retire(old).await;
             self.pause(0..3_000).await;

@@ -1,18 +1,21 @@
 //! The edges of each rule. `tests/group/accidents.rs` has the rules at work.
 
+mod search;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use openraft::BasicNode;
 
 use super::admission::{Receiver, Rejection};
-use super::bootstrap_quorum::{awaits_list, n_members};
+use super::bootstrap::{Empty, Holders, Wait};
 use super::clones::{Findings, identity_state};
 use super::dropped_voters::{Voter, VoterLists};
 use super::readiness::{Objection, Readiness, Starting, objection, readiness};
+use super::view::View;
 use crate::command_levels::OLDEST;
 use crate::configured_members::ConfiguredMembers;
-use crate::messages::{Details, Hello, IdentityState};
+use crate::messages::{Details, Hello, IdentityState, Standing};
 use crate::raft_types::{Membership, NodeId};
 
 /// Each letter is an address.
@@ -39,7 +42,7 @@ fn hello(id: NodeId, address: &str, change: impl FnOnce(&mut Details)) -> Hello 
         expects_at: None,
         knows_predecessor: false,
         n_lost_to_leader: 0,
-        usable_space: None,
+        standing: Standing::default(),
     };
     change(&mut details);
     Hello {
@@ -168,15 +171,86 @@ fn a_list_that_may_be_incomplete_counts_as_longer() {
         ("ab", false, Some(5), 30, (5, false)),
         ("abcde", false, Some(3), 0, (5, false)),
     ] {
-        let listed = ConfiguredMembers {
-            members: addresses(members),
-            is_binding,
-            without_self: None,
+        let (listed, holders) = (listed(members, is_binding), Holders::default());
+        let node = Empty {
+            expected_members: expected,
+            age: Duration::from_secs(seconds),
+            ..empty(&listed, &holders)
         };
-        let age = Duration::from_secs(seconds);
-        let found = (n_members(&listed, expected), awaits_list(&listed, expected, age));
-        assert_eq!(found, result, "{listed:?} {expected:?} {age:?}");
+        let n_members = match node.founders(&[]) {
+            Err(Wait::NoQuorum { n_listed, .. }) => n_listed,
+            Err(Wait::FewerThanExpected { n_expected, .. }) => n_expected,
+            founders => founders.unwrap().len() + 1,
+        };
+        assert_eq!((n_members, node.awaits_list()), result, "{node:?}");
     }
+}
+
+fn listed(members: &str, is_binding: bool) -> ConfiguredMembers {
+    ConfiguredMembers {
+        members: addresses(members),
+        is_binding,
+        without_self: None,
+    }
+}
+
+/// An empty node at `a`.
+fn empty<'a>(listed: &'a ConfiguredMembers, holders: &'a Holders) -> Empty<'a> {
+    Empty {
+        address: "a",
+        listed,
+        expected_members: None,
+        holders,
+        unread_store: None,
+        age: Duration::from_secs(5),
+        introductions_time: Duration::ZERO,
+    }
+}
+
+#[test]
+fn behind_a_name_server_only_the_expected_number_of_founders_votes() {
+    let present = [(2, "b"), (3, "c"), (4, "d")].map(|(id, address)| hello(id, address, |_| {}));
+    for (is_binding, n_others) in [(false, 2), (true, 3)] {
+        let (listed, holders) = (listed("abcd", is_binding), Holders::default());
+        let node = Empty {
+            expected_members: Some(3),
+            ..empty(&listed, &holders)
+        };
+        assert_eq!(node.founders(&present), Ok(&present[..n_others]));
+    }
+}
+
+/// DE-15
+#[test]
+fn an_empty_node_remembers_a_store_until_its_holder_is_wiped_or_unrelated() {
+    let (alone, with_x) = (listed("a", false), listed("ax", false));
+    let mut holders = Holders::default();
+    let early = Empty {
+        introductions_time: Duration::from_secs(6),
+        ..empty(&alone, &holders)
+    };
+    assert_eq!(
+        (early.founders(&[]), early.awaits_list()),
+        (Err(Wait::Introductions), true)
+    );
+    let old = hello(9, "x", |_| {});
+    let (mut wiped, mut unrelated) = (old.clone(), old.clone());
+    (wiped.is_new, unrelated.listed) = (true, Vec::new());
+    let staging = hello(9, "x", |details| details.cluster = "staging".into());
+    for end in [wiped, unrelated, staging] {
+        holders.note(&old, "a", "production");
+        assert_eq!(holders.objection(&with_x), Some(Wait::GroupExists("x".into())));
+        assert_eq!(
+            empty(&alone, &holders).founders(&[]),
+            Err(Wait::UnlistedStore("x".into()))
+        );
+        assert!(empty(&alone, &holders).awaits_list());
+        holders.note(&end, "a", "production");
+        assert_eq!(empty(&alone, &holders).founders(&[]), Ok(&[][..]), "{end:?}");
+    }
+    holders.note_alone("x");
+    assert_eq!(holders.objection(&with_x), Some(Wait::ServesAlone("x".into())));
+    assert_eq!(holders.retain(&alone), [""; 0]);
 }
 
 #[test]
@@ -186,15 +260,11 @@ fn a_wiped_member_waits_for_its_vote_only_while_there_is_a_leader() {
             details.leader = leader;
             details.knows_predecessor = true;
         });
+        let own = hello(4, "c", |_| {});
         let node = Starting {
-            id: 4,
-            address: "c",
-            identity_state: &IdentityState::Original,
-            membership: &membership(voters),
-            hears_leader: false,
+            view: &View::new(own, vec![follower], membership(voters), listed("abc", true)),
             awaits_list: false,
             has_unread_store: false,
-            present: &[follower],
         };
         let is_withheld = readiness(node) == Readiness::Withheld;
         assert_eq!(objection(node), is_withheld.then_some(Objection::AwaitsVote));
