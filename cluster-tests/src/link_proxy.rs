@@ -95,6 +95,11 @@ impl Links {
         self.proxies[&(b, a)].set_round_trip(time);
     }
 
+    /// Limits the link from node `from` to node `to`. See [`Proxy::set_rate`].
+    pub fn set_rate(&self, from: usize, to: usize, bits_per_second: u64) {
+        self.proxies[&(from, to)].set_rate(bits_per_second);
+    }
+
     /// Lets a connection never arrive that is begun and given up while its link is paused, as when packets are lost.
     /// Otherwise each attempt of a long pause arrives at its end, as at a process that was frozen.
     pub fn lose_abandoned_connections(&self) {

@@ -115,7 +115,8 @@ const CHINESE: Translations<Detail> = {
   needsAllSteps: ({ rule }) => `规则 ${rule} 要求完成所有批次。暂停后请继续发布。${OVERRIDE}`,
   needsSecondUser: ({ rule }) => `规则 ${rule} 要求等待各批次完成，或由另一位用户全量发布。${OVERRIDE}`,
   needsOtherApprover: '申请人本人和令牌都不能批准变更申请，请由另一位用户批准',
-  tooManyProposals: ({ max, total }) => `每位申请人最多有 ${max} 个待审批的变更申请，整个集群最多 ${total} 个`,
+  tooManyProposals: ({ max, files, total }) =>
+    `每位申请人最多有 ${max} 个待审批的变更申请、共 ${files} 个文件，整个集群最多 ${total} 个文件`,
   proposalClosed: '该变更申请已关闭或已被替换，详情见配置的事件',
   reviewNeedsLogins: '审批需要开启登录（auth = "on"）',
   emptyRule: '规则至少应要求审批或分批发布之一',

@@ -173,8 +173,13 @@ pub enum ErrorDetail {
     NeedsSecondUser { rule: String },
     /// The approver is the author of the proposal, counts as the same person, or is no user.
     NeedsOtherApprover,
-    /// An author may have `max` open proposals, and a cluster `total`.
-    TooManyProposals { max: usize, total: usize },
+    /// An author may have `max` open proposals with `files` files, and a cluster `total` files.
+    TooManyProposals {
+        max: usize,
+        #[serde(default)]
+        files: usize,
+        total: usize,
+    },
     /// The proposal is closed or replaced, or has never existed.
     ProposalClosed,
     /// Reviews need logins.

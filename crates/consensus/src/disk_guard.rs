@@ -1,5 +1,5 @@
-//! Keeps the store within its disks: refuses writes that add data while these are short of space, and gives the space of removed
-//! rows back. `disk_budget.rs` has the rule.
+//! Keeps the store within its disks: says how much must be dropped, refuses writes that add data when that cannot help, and gives the
+//! space of removed rows back. `disk_budget.rs` has the rule.
 //!
 //! The node that is asked refuses a write, before it is in the log. So no decision of the state machine depends on a disk.
 
@@ -10,11 +10,13 @@ use std::time::Duration;
 use rollcall_os::blocking_work::run_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::disk_budget::{self, ContentSizes, DiskBudget, DiskMeasurement, SMALL_WRITE};
+use crate::disk_budget::{self, ContentSizes, DiskBudget, DiskMeasurement, RowSizes, SMALL_WRITE};
 use crate::disk_space::{self, DiskSpace};
 use crate::error::DiskShortage;
+use crate::parts::Command;
 use crate::parts::configurations::{eviction, visit_sizes};
-use crate::parts::table_numbers::CONFIGURATION_TEXTS;
+use crate::parts::proposals::closed;
+use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_TEXTS};
 use crate::raft_node::RaftNode;
 use crate::raft_types::ENTRY_MAX;
 use crate::state::snapshot_row_size;
@@ -65,16 +67,30 @@ fn wants_smaller_files(node: &RaftNode) -> bool {
         .is_some_and(|budget| budget.wants_smaller_files(usable(budget)))
 }
 
-/// Checks that the disks have room for a write that adds `size` bytes.
-pub(crate) async fn admit(node: &RaftNode, size: usize) -> Result<(), DiskShortage> {
+/// Checks that the disks have room for a command of `size` bytes.
+pub(crate) async fn admit(node: &RaftNode, command: &Command, size: usize) -> Result<(), DiskShortage> {
+    if !command.adds_data() {
+        return Ok(());
+    }
     // Only a write in pieces waits for a measurement, because the others keep the order in which they were begun.
     if size > ENTRY_MAX {
+        let measured = async {
+            measure(node).await;
+            // Such writes must not fill a disk faster than old data go.
+            let _ = node.allowance.subscribe().wait_for(Option::is_none).await; // The sender lives as long as the node.
+        };
         // Beside a disk that hangs, the last measurement counts.
-        let _ = timeout(MEASURE_TIMEOUT, measure(node)).await;
+        let _ = timeout(MEASURE_TIMEOUT, measured).await;
     }
-    match shortage(node) {
-        Some(shortage) if size > SMALL_WRITE || shortage.refuses_small => Err(shortage),
-        _ => Ok(()),
+    let Some(shortage) = shortage(node).filter(|it| size > SMALL_WRITE || it.refuses_small) else {
+        return Ok(());
+    };
+    let Some(exchange) = command.as_exchange() else {
+        return Err(shortage);
+    };
+    match node.state.read(move |rows| exchange.adds_data(rows)).await {
+        Ok(false) => Ok(()),
+        Ok(true) | Err(_) => Err(shortage),
     }
 }
 
@@ -87,14 +103,16 @@ pub(crate) fn shortage(node: &RaftNode) -> Option<DiskShortage> {
         lacking,
         refuses_small: budget.lacking_for_small(usable) > 0,
         present: budget.contents.present,
-        history: budget.contents.history,
+        rows: budget.rows.essential,
+        awaited: budget.rows.awaited,
     })
 }
 
 /// The bytes that the disk of this node lacks.
 pub(crate) fn own_lacking(node: &RaftNode) -> u64 {
-    let budget = node.disk.lock().budget;
-    budget.map_or(0, |budget| budget.lacking(budget.disk.usable))
+    let measured = *node.disk.lock();
+    let budget = measured.budget;
+    budget.map_or(0, |budget| budget.own_lacking(measured.usable_at_majority))
 }
 
 async fn measure(node: &RaftNode) {
@@ -104,24 +122,34 @@ async fn measure(node: &RaftNode) {
     };
     disk.usable = node.disk.lock().recent.note(disk.usable, Instant::now());
     let (membership, present) = (node.membership(), node.peers.present());
-    let voters = present.into_iter();
-    let voters = voters.filter(|other| membership.voter_ids().any(|id| id == other.id));
-    let others = voters.filter_map(|voter| voter.details.standing.usable_space);
-    let usable = disk_budget::of_majority(others.chain([disk.usable]).collect()).unwrap_or(disk.usable);
+    let usable = disk_budget::of_majority(membership.voter_ids().map(|id| {
+        match id == node.id() {
+            true => Some(disk.usable),
+            false => {
+                present
+                    .iter()
+                    .find(|other| other.id == id)?
+                    .details
+                    .standing
+                    .usable_space
+            }
+        }
+    }));
     if let Some(budget) = budget(node, disk, usable.min(disk.usable)).await {
         let mut measured = node.disk.lock();
         (measured.budget, measured.usable_at_majority) = (Some(budget), usable);
+        node.allowance.send_replace(budget.allowance(usable));
     }
 }
 
 /// Counts only as much as it takes to show that the data fit. `None`: the rows cannot be read, which the state reports itself.
 async fn budget(node: &RaftNode, disk: DiskSpace, usable: u64) -> Option<DiskBudget> {
     let mut budget = DiskBudget::at_most(disk);
-    if budget.lacking(usable) > 0 {
+    if !budget.fits(usable) {
         budget.contents = counted(node, |last| &mut last.contents, count_contents).await?;
     }
-    if budget.lacking(usable) > 0 {
-        budget.other_rows = counted(node, |last| &mut last.other_rows, count_other_rows).await?;
+    if !budget.fits(usable) {
+        budget.rows = counted(node, |last| &mut last.rows, count_rows).await?;
     }
     Some(budget)
 }
@@ -150,13 +178,22 @@ fn count_contents(rows: &dyn ReadRows) -> Result<ContentSizes, RowsError> {
     Ok(sizes)
 }
 
-fn count_other_rows(rows: &dyn ReadRows) -> Result<u64, RowsError> {
-    let mut size = 0;
+fn count_rows(rows: &dyn ReadRows) -> Result<RowSizes, RowsError> {
+    let mut sizes = RowSizes {
+        closed_texts: closed::sizes(rows)?.iter().map(|size| size.text).sum(),
+        awaited: eviction::awaited_bytes(rows)?,
+        ..RowSizes::default()
+    };
     for table in (0..=u8::MAX).filter(|table| *table != CONFIGURATION_TEXTS.0) {
+        let size = match [CONFIGURATION_HISTORY.0, CONFIGURATION_HISTORY_OF.0].contains(&table) {
+            true => &mut sizes.history,
+            false => &mut sizes.essential,
+        };
         rows.scan(&[table], &mut |key, value| {
-            size += snapshot_row_size(key, value);
+            *size += snapshot_row_size(key, value);
             ControlFlow::Continue(())
         })?;
     }
-    Ok(size)
+    sizes.essential = sizes.essential.saturating_sub(sizes.closed_texts);
+    Ok(sizes)
 }

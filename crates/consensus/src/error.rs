@@ -34,7 +34,7 @@ pub enum Failure {
     "the store refuses {} so that it can still replace a member: most disks lack {} MiB. Enlarge them, or {}",
     if *.refuses_small { "writes that add data" } else { "uploads and other large writes" },
     .lacking.div_ceil(1 << 20),
-    advice(*.present, *.history)
+    advice(*.present, *.rows, *.awaited)
 )]
 pub struct DiskShortage {
     pub(crate) lacking: u64,
@@ -42,19 +42,27 @@ pub struct DiskShortage {
     pub(crate) refuses_small: bool,
     /// Size of all configurations, prompts and skills.
     pub(crate) present: u64,
-    pub(crate) history: u64,
+    /// Size of all other data that cannot be dropped.
+    pub(crate) rows: u64,
+    /// Size of the history that webhooks await.
+    pub(crate) awaited: u64,
 }
 
 /// Names what frees the most.
-fn advice(present: u64, history: u64) -> String {
-    match (present >> 20, history >> 20) {
-        (0, 0) => "delete other files there".into(),
-        (present, history) if history > present => {
-            format!("lower history_size: the history has {history} MiB")
+fn advice(present: u64, rows: u64, awaited: u64) -> String {
+    match present.max(rows).max(awaited) {
+        size if size >> 20 == 0 => "delete other files there".into(),
+        size if size == present => {
+            format!(
+                "remove skills, prompts or configurations: they have {} MiB",
+                size >> 20
+            )
         }
-        (present, _) => format!(
-            "remove skills, prompts or configurations: they have {present} MiB. A removed configuration stays within history_size"
+        size if size == rows => format!(
+            "close proposals, or remove persistent instances or secrets: they have up to {} MiB",
+            size >> 20
         ),
+        size => format!("see why webhooks still await {} MiB of the history", size >> 20),
     }
 }
 

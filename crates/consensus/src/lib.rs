@@ -26,7 +26,7 @@
 //! | disk | `log`, `frames`, `compaction` | the Raft log, and when a snapshot replaces its old part |
 //! | | `state` | the state machine in redb, its snapshots, and the feed of changes |
 //! | | `directory`, `restart`, `damage` | opens the files, prepares them for openraft, or says why they are unusable |
-//! | | `disk_space`, `disk_budget`, `disk_guard` | measures free space, refuses data that would not fit, and shrinks the files |
+//! | | `disk_space`, `disk_budget`, `disk_guard` | measures free space, says what must be dropped or refused, and shrinks the files |
 //! | | `lost_directory`, `log_conflict` | notices deleted files, and a leader that lacks applied entries |
 //! | health | `status`, `problem`, `identity_problems`, `local_faults` | what operators see |
 //! | | `monitor`, `progress` | notices members that fall behind |
@@ -99,6 +99,7 @@ pub use self::changes::Changes;
 pub use self::condition::Condition;
 pub use self::configured_members::ConfiguredMembers;
 pub use self::damage::OpenError;
+pub use self::disk_budget::Allowance;
 pub use self::error::{DiskShortage, Failure, OldRelease, ReadError, StoreError};
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};

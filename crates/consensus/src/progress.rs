@@ -22,6 +22,8 @@ pub(crate) struct Progress(Arc<Shared>);
 struct Shared {
     members: Mutex<BTreeMap<NodeId, Member>>,
     n_failed: AtomicU64,
+    /// Number of entries that no member gets any more.
+    n_given_up: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -148,6 +150,16 @@ impl Progress {
     pub(crate) fn is_accepting(&self, id: NodeId) -> bool {
         let members = self.0.members.lock();
         members.get(&id).is_some_and(|member| member.is_accepting)
+    }
+
+    /// Lets no member get the first `n_entries` entries any more. openraft must have been told to purge them.
+    pub(crate) fn give_up_entries(&self, n_entries: u64) {
+        self.0.n_given_up.fetch_max(n_entries, Ordering::Relaxed);
+    }
+
+    /// True when no member gets the entry with this index any more.
+    pub(crate) fn is_given_up(&self, index: u64) -> bool {
+        index < self.0.n_given_up.load(Ordering::Relaxed)
     }
 
     /// Number of entries, heartbeats and pieces of snapshots that were not taken, since the start.

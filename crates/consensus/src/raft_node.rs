@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use crate::command_levels::{self, Levels, SavedLevels};
 use crate::configured_members::ConfiguredMembers;
-use crate::disk_budget::DiskMeasurement;
+use crate::disk_budget::{Allowance, DiskMeasurement};
 use crate::error::StoreError;
 use crate::heartbeat_gaps::HeartbeatGaps;
 use crate::identity::Identity;
@@ -41,8 +41,6 @@ use crate::verdicts::Verdicts;
 pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(500);
 /// Silence of the leader after which there is none. Members elect another one in less time.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Entries that stay in the log although a snapshot has them, for members that are a little behind.
-const KEPT_ENTRIES: u64 = 200;
 
 /// Reason why one request to the leader has failed.
 #[derive(Debug, thiserror::Error)]
@@ -121,9 +119,11 @@ pub(crate) struct RaftNode {
     pub(crate) is_behind: watch::Sender<bool>,
     pub(crate) verdicts: Verdicts,
     pub(crate) disk: Mutex<DiskMeasurement>,
+    /// What the last measurement allows to stay, if that is less than there is.
+    pub(crate) allowance: watch::Sender<Option<Allowance>>,
 }
 
-/// The settings of openraft. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
+/// The settings of openraft. The store elects leaders itself (`elections.rs`), and compacts the log when it has
 /// grown (`compaction.rs`).
 pub(crate) fn raft_config() -> Config {
     let lease = LEADER_LEASE.as_millis() as u64;
@@ -133,7 +133,7 @@ pub(crate) fn raft_config() -> Config {
         election_timeout_max: lease,
         heartbeat_interval: HEARTBEAT_INTERVAL.as_millis() as u64,
         snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: KEPT_ENTRIES,
+        max_in_snapshot_log_to_keep: u64::MAX,
         enable_heartbeat: false,
         enable_elect: false,
         // A member may come back with an old copy of its disk. The leader must send its entries again, and not panic.
@@ -201,6 +201,7 @@ impl RaftNode {
             is_behind: watch::Sender::new(false),
             verdicts: Verdicts::default(),
             disk: Mutex::default(),
+            allowance: watch::Sender::default(),
         }
     }
 

@@ -16,6 +16,7 @@ use openraft::raft::{
 use openraft::{BasicNode, LogIdOptionExt, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio::time::{Instant, sleep, timeout};
+use tracing::warn;
 
 use crate::local_faults::LocalFaults;
 use crate::log::RaftLog;
@@ -168,6 +169,17 @@ impl Peer {
         let Some(last) = request.entries.last().map(|last| last.log_id) else {
             return self.link.append(request, HEARTBEAT_TIMEOUT).await;
         };
+        // Only an error ends the stream of openraft. It then purges the entries, and sends a snapshot.
+        if self
+            .link
+            .shared
+            .progress
+            .is_given_up(request.prev_log_id.next_index())
+        {
+            let why = "a member of the store is too slow for the log, and gets a snapshot";
+            warn!(member = self.link.last_address, "{why}");
+            return Err(AskError::Unreachable(why.into()));
+        }
         let heartbeat_after = |prev_log_id| Request {
             vote: request.vote,
             prev_log_id,

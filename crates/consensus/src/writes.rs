@@ -147,12 +147,11 @@ impl Writes {
         self.0.node.check_level(command.level())?;
         let_caller_cancel().await;
         let mut deadline = Instant::now() + WRITE_TIMEOUT;
-        let adds_data = command.adds_data();
-        let command = postcard::to_vec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
-        if adds_data && command.len() <= COMMAND_MAX {
-            disk_guard::admit(&self.0.node, command.len()).await?;
+        let bytes = postcard::to_vec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
+        if bytes.len() <= COMMAND_MAX {
+            disk_guard::admit(&self.0.node, command, bytes.len()).await?;
         }
-        let command = Bytes::from(command);
+        let command = Bytes::from(bytes);
         let write = Write {
             id: self.new_id(),
             command,

@@ -1,6 +1,8 @@
 //! A full history, a full volume, and the warnings before them.
 
 #[cfg(feature = "all")]
+mod dropping;
+#[cfg(feature = "all")]
 mod previous_release;
 #[cfg(feature = "extended")]
 mod undo;

@@ -7,18 +7,19 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::ClusterBuilder;
-use cluster_tests::{Cluster, Node, binary, eventually, skills};
+use cluster_tests::{Cluster, Node, eventually, skills};
 
 use super::{make_quiet_changes, publish, shell_at, undo_quiet_changes};
+use crate::api::Api;
 use crate::cli::shell::PATIENCE;
 
 /// Size of a content. Pages have powers of two, so this one wastes nearly the most.
 const SIZE: usize = 17_000;
-const REFUSAL: &str = "so that it can still replace a member";
+pub(super) const REFUSAL: &str = "so that it can still replace a member";
 const NOTE: &str = "may not fit on the disk";
 
 /// The file system under the data directory of a node.
-struct Volume(PathBuf);
+pub(super) struct Volume(PathBuf);
 
 impl Volume {
     fn mount(node: &Node, mebibytes: u64) -> Result<Self> {
@@ -29,7 +30,7 @@ impl Volume {
         Ok(Volume(dir))
     }
 
-    fn used_mebibytes(&self) -> Result<u64> {
+    pub(super) fn used_mebibytes(&self) -> Result<u64> {
         let output = Command::new("df")
             .args(["-m", "--output=used"])
             .arg(&self.0)
@@ -45,9 +46,9 @@ impl Drop for Volume {
     }
 }
 
-/// Starts three nodes, each on a volume of `size` MiB.
-async fn on_volumes(builder: ClusterBuilder, size: u64) -> Result<(Cluster, Vec<Volume>)> {
-    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
+/// Starts the nodes, each on a volume of `size` MiB.
+pub(super) async fn on_volumes(builder: ClusterBuilder, size: u64) -> Result<(Cluster, Vec<Volume>)> {
+    let cluster = (0..3).fold(builder, ClusterBuilder::hold_back).launch();
     let volumes = cluster
         .nodes()
         .iter()
@@ -57,6 +58,20 @@ async fn on_volumes(builder: ClusterBuilder, size: u64) -> Result<(Cluster, Vec<
     cluster.ready().await;
     cluster.all_vote().await;
     Ok((cluster, volumes))
+}
+
+/// Waits until `status` says that these data were dropped.
+pub(super) async fn reports_drop(node: &Node, data: &str) {
+    eventually("status names what was dropped", PATIENCE, || async {
+        let status = Api::of(node).get("overview").await?;
+        let mut notes = status["notes"].as_array().into_iter().flatten();
+        ensure!(
+            notes.any(|note| note["code"] == "droppedForSpace" && note["message"] == data),
+            "{status}"
+        );
+        Ok(())
+    })
+    .await;
 }
 
 /// Waits until a measurement shows a history that is full, and no larger than its budget.
@@ -145,35 +160,62 @@ async fn the_history_of_the_chart_fits_also_while_a_member_gets_a_snapshot() -> 
     result
 }
 
+/// Lets a program publish three times the size of the volumes. Takes each of its writes, small ones and undos, and fills no disk.
+async fn outlasts_a_busy_writer(has_slow_follower: bool) -> Result<()> {
+    const LARGE: usize = 200_000;
+    const N_ROUNDS: usize = 3 * (256 << 20) / LARGE / 100 + 1;
+    let (cluster, _volumes) = on_volumes(Cluster::builder(3).proxied(), 256).await?;
+    let leader = cluster.node(0).http().get_json("/rollcall/store").await?["leader"].clone();
+    let leader = cluster.nodes().iter().position(|node| leader == node.address());
+    let leader = leader.context("no leader")?;
+    let (node, slow) = (cluster.node(leader), (leader + 1) % 3);
+    if has_slow_follower {
+        cluster.links().set_rate(leader, slow, 4_000_000);
+    }
+    make_quiet_changes(node).await?;
+    let (http, shell, mut longest_log) = (node.http(), shell_at(node)?, 0.0_f64);
+    for round in 0..N_ROUNDS {
+        // Two at a time, so that a busy machine takes each within its timeout.
+        for first in (round * 100..(round + 1) * 100).step_by(2) {
+            publish(node, first..first + 2, LARGE).await?;
+        }
+        longest_log = longest_log.max(http.metric("rollcall_replicated_log_bytes").await?);
+        let small = http.publication("G", "small", &round.to_string());
+        http.send(small).await?.with_status(200)?;
+        shell.ok("rollcall config undo -g G busy-0").await?;
+    }
+    println!("longest log: {} MiB", longest_log as u64 >> 20);
+    ensure!(longest_log < f64::from(80 << 20));
+    undo_quiet_changes(node).await?;
+    reports_drop(node, "history").await;
+    ensure!(!has_slow_follower || node.log().contains("too slow for the log"));
+    cluster.links().set_rate(leader, slow, 0);
+    eventually("all members are current", 4 * PATIENCE, || async {
+        ensure!(shell.ok("rollcall store").await?.contains("all is well"));
+        Ok(())
+    })
+    .await;
+    ensure!(
+        cluster
+            .nodes()
+            .iter()
+            .all(|node| !node.log().contains("No space left"))
+    );
+    Ok(())
+}
+
+/// DE-14
 #[tokio::test]
 #[ignore = "run by scripts/test.sh soak"]
-async fn a_lower_history_size_is_a_way_out_of_a_full_volume() -> Result<()> {
-    let settings = tempfile::NamedTempFile::new()?;
-    let builder = Cluster::builder(1).flag("--config", &settings.path().to_string_lossy());
-    let cluster = builder.hold_back(0).launch();
-    let node = cluster.node(0);
-    let volume = Volume::mount(node, 300)?;
-    node.start();
-    node.ready().await;
-    make_quiet_changes(node).await?;
-    let fill = || async {
-        publish(node, 0..20_000, SIZE)
-            .await
-            .expect_err("the volume takes all")
-    };
-    status_when_full(node, &[NOTE, "lower history_size"], fill).await;
-    ensure!(!node.log().contains("No space left"));
+async fn a_busy_writer_never_fills_the_volumes() -> Result<()> {
+    outlasts_a_busy_writer(false).await
+}
 
-    std::fs::write(&settings, "history_size = \"20MiB\"")?;
-    node.replace_program(binary::rollcall(), PATIENCE).await;
-    node.ready().await;
-    node.http().eventually_publish("G", "any", "change").await;
-    history_fits(node).await;
-    shell_at(node)?.shows("rollcall store", &["all is well"]).await?;
-    undo_quiet_changes(node).await?;
-    println!("after the way out: {} MiB", volume.used_mebibytes()?);
-    publish(node, 0..5_000, SIZE).await?;
-    has_no_warning(node).await
+/// OA6-1
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn a_busy_writer_never_fills_the_volumes_beside_a_slow_follower() -> Result<()> {
+    outlasts_a_busy_writer(true).await
 }
 
 /// Three nodes on volumes of 512 MiB, with as many skills of 4.1 MB as they take.
@@ -193,10 +235,7 @@ async fn full_of_skills() -> Result<(Cluster, Vec<Volume>)> {
     };
     let status = status_when_full(cluster.node(0), &["remove skills"], fill).await;
     ensure!(n_skills.get() >= 17, "after {}: {status}", n_skills.get());
-    ensure!(
-        !status.contains("no problems") && !status.contains("lower history_size"),
-        "{status}"
-    );
+    ensure!(!status.contains("no problems"), "{status}");
     Ok((cluster, volumes))
 }
 

@@ -7,6 +7,8 @@ mod proposals;
 mod repairs;
 mod rules;
 mod second_user;
+#[cfg(feature = "extended")]
+mod sizes;
 
 use std::time::Duration;
 

@@ -15,7 +15,9 @@ export function ProblemText({ problem }: { problem: Schema['Problem'] }): ReactE
   const t = useMessages(overviewMessages);
   if (problem.code === 'namespaceDrained' && problem.until)
     return <DrainNote namespace={problem.message ?? ''} until={problem.until} />;
-  const finding = problem.code === 'clusterSecretWellKnown' ? t.wellKnownSecret : t.kinds[problem.kind];
+  const dropped =
+    problem.code === 'droppedForSpace' && (problem.message === 'history' ? t.droppedHistory : t.droppedProposals);
+  const finding = problem.code === 'clusterSecretWellKnown' ? t.wellKnownSecret : dropped || t.kinds[problem.kind];
   return (
     <>
       <strong>
@@ -28,7 +30,7 @@ export function ProblemText({ problem }: { problem: Schema['Problem'] }): ReactE
       {problem.detail
         ? t.details[problem.detail]
         : (problem.unregistered ? t.unregistered : finding)(problem.count ?? 0)}
-      {problem.message && <SafeText>{` (${problem.message})`}</SafeText>}
+      {problem.message && !dropped && <SafeText>{` (${problem.message})`}</SafeText>}
     </>
   );
 }

@@ -102,6 +102,10 @@ export const overviewMessages = defineMessages({
     dismissTitle: 'Dismiss the problem',
     dismissHint: (name: string) => `${name} leaves this list for everybody, until it loses its last instance again.`,
     dismissed: 'Dismissed',
+    droppedHistory: (mebibytes: number) =>
+      `has dropped ${mebibytes} MiB of the history, because most disks were short of space`,
+    droppedProposals: (mebibytes: number) =>
+      `has dropped ${mebibytes} MiB of the contents of closed proposals, because most disks were short of space`,
     wellKnownSecret: () => 'has a well-known sample as its cluster secret, so anybody can join. Change the secret',
     unregistered: (count: number) => `is not registered, but has ${plural(count, 'subscriber')}`,
     counts: {
@@ -232,6 +236,8 @@ export const overviewMessages = defineMessages({
     dismissTitle: '忽略此问题',
     dismissHint: (name) => `${name} 将从所有人的列表中移除，直到它再次失去最后一个实例。`,
     dismissed: '已忽略',
+    droppedHistory: (mebibytes: number) => `因多数磁盘空间不足，已丢弃 ${mebibytes} MiB 历史版本`,
+    droppedProposals: (mebibytes: number) => `因多数磁盘空间不足，已丢弃 ${mebibytes} MiB 已关闭变更申请的内容`,
     wellKnownSecret: () => '的集群密钥是公开的示例值，任何人都能加入集群。请更换密钥',
     unregistered: (count) => `未注册，但有 ${formatNumber(count)} 个订阅者`,
     counts: {

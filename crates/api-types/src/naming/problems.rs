@@ -23,7 +23,7 @@ pub struct Problem {
     pub node: Option<String>,
     /// Since when, if that is known.
     pub since: Option<Time>,
-    /// The number of instances, subscribers, listeners, queries, applications or rules.
+    /// The number of instances, subscribers, listeners, queries, applications, rules or mebibytes.
     pub count: Option<usize>,
     /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
     /// subscribers that wait for it.
@@ -98,6 +98,9 @@ pub enum ProblemCode {
     ClusterSecretWellKnown,
     /// A listener has the configuration in `subject`, which this new store has never had. Queries for it get 503. Its kind is `awaitsImport`.
     ConfigurationMissing,
+    /// A note: most disks were short of space, so the member has lately dropped `count` MiB of the data in `message`: `history`, or
+    /// `proposals` for the texts of closed ones. Its kind is `diskSpaceLow`.
+    DroppedForSpace,
     /// The problem is what its kind says.
     #[serde(untagged)]
     Kind(ProblemKind),
@@ -113,6 +116,7 @@ impl ProblemCode {
             ProblemCode::NamespaceDrained => ProblemKind::ReadBySites,
             ProblemCode::ClusterSecretWellKnown => ProblemKind::PeerPortOpen,
             ProblemCode::ConfigurationMissing => ProblemKind::AwaitsImport,
+            ProblemCode::DroppedForSpace => ProblemKind::DiskSpaceLow,
             ProblemCode::Kind(kind) => kind,
         }
     }

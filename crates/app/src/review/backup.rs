@@ -121,5 +121,5 @@ pub(crate) fn restorable_proposal(
 pub(crate) async fn restore_proposal(app: &Application, item: &ProposalItem) -> Result<(), RequestError> {
     app.store().catch_up().await?;
     let (proposal, text) = restorable_proposal(app, item)?;
-    proposals::store(app, proposal, text, None).await.map(drop)
+    proposals::store(app, proposal, text, None, None).await.map(drop)
 }

@@ -5,9 +5,10 @@ use rollcall_api_types::review::{ProposalBody, ProposalDetails, ProposalQuery};
 use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name, U64};
 use rollcall_configs::draft::{store_key, table_key};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::rules::Exemption;
 use rollcall_consensus::parts::configurations::{Author, hex};
-use rollcall_consensus::parts::proposals::closed::{ClosedProposal, Ending};
+use rollcall_consensus::parts::proposals::closed::{self, ClosedProposal, Ending, SIZES_LEVEL};
 use rollcall_consensus::parts::proposals::{
     self as part, Closing, Command, Dismissal, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome,
 };
@@ -35,6 +36,8 @@ use crate::store::documents::proposal_details::StoredDetails;
 
 /// Largest content of a proposal, in bytes.
 const CONTENT: usize = 1 << 20;
+/// Largest number of open files with which an author can propose a set. So one author cannot take all files of the cluster.
+const SHARE: usize = MAX_PROPOSALS / 5;
 /// Bytes of a digest. No author finds a second proposal with the same ones.
 const DIGEST: usize = 20;
 
@@ -94,7 +97,7 @@ impl Proposals<'_> {
             created: self.app.executor().now().wall.0,
             digest: SmolStr::default(),
         };
-        store(self.app, proposal, text, replaces).await
+        store(self.app, proposal, text, replaces, Some(SHARE)).await
     }
 
     /// One file, still without the MD5 of its base. Its content begins at `start` in the text of the proposal.
@@ -203,7 +206,15 @@ impl Proposals<'_> {
             .app
             .configurations()
             .read_rows(move |rows| part::contents(rows, id.0, &own));
-        let texts = texts.await?.ok_or_else(|| not_open(id, None))?;
+        let texts = texts
+            .await?
+            .ok_or_else(|| match self.app.proposals().closed.get(&id.0) {
+                Some(_) => ApiError::not_found(format_args!(
+                    "proposal {id} is closed, and its content was dropped to make room"
+                ))
+                .because(ErrorDetail::ProposalClosed),
+                None => not_open(id, None),
+            })?;
         Ok(proposal
             .files
             .iter()
@@ -284,12 +295,13 @@ pub(super) fn check(content: Option<&str>, details: &ProposalDetails) -> Result<
     }
 }
 
-/// Gives a proposal its digest, and opens it. Returns its id.
+/// Gives a proposal its digest, and opens it. Returns its id. A set must fit into the `share` of its author.
 pub(super) async fn store(
     app: &Application,
     mut proposal: part::Proposal,
     text: String,
     replaces: Option<U64>,
+    share: Option<usize>,
 ) -> Result<U64, RequestError> {
     let mut hash = Sha256::new();
     for (file, content) in proposal.contents(text.as_bytes()) {
@@ -310,20 +322,34 @@ pub(super) async fn store(
     }
     let hash = hash.finalize();
     proposal.digest = hex(&hash[..DIGEST]).into();
+    let has_older_members = matches!(
+        app.store().check_level(SIZES_LEVEL),
+        Err(StoreError::OlderMembers(_))
+    );
+    let share = share.filter(|_| proposal.files.len() > 1 && !has_older_members);
     let command = Command::Open {
         proposal: Box::new(proposal),
         text: text.into_bytes(),
         replaces: replaces.map(|id| id.0),
     };
-    match app.proposals().write(command).await? {
+    let outcome = match share {
+        Some(share) => {
+            app.store()
+                .execute(closed::Command::OpenWithinShare(command, share))
+                .await?
+        }
+        None => app.proposals().write(command).await?,
+    };
+    match outcome {
         Outcome::Opened(id) => Ok(U64(id)),
         Outcome::TooMany => {
             let limits = format!(
-                "an author has at most {MAX_PER_AUTHOR} open proposals, and a cluster {MAX_PROPOSALS} files in them"
+                "an author has at most {MAX_PER_AUTHOR} open proposals with {SHARE} files, and a cluster {MAX_PROPOSALS} files"
             );
             Err(ApiError::new(ErrorCode::TooLarge, limits)
                 .because(ErrorDetail::TooManyProposals {
                     max: MAX_PER_AUTHOR,
+                    files: SHARE,
                     total: MAX_PROPOSALS,
                 })
                 .into())

@@ -99,7 +99,7 @@ async fn propose_and_approve(app: &Application, details: String) -> (U64, Result
         created: app.executor().now().wall.0,
         digest: "".into(),
     };
-    let id = proposals::store(app, proposal.clone(), "a: 1".into(), None)
+    let id = proposals::store(app, proposal.clone(), "a: 1".into(), None, None)
         .await
         .unwrap();
     let sender = &operator();

@@ -171,7 +171,9 @@ impl SelfChecks {
 impl Readings {
     fn take(&mut self, metrics: &Metrics, now: Now) -> Vec<Problem> {
         let mut former = std::mem::take(&mut self.signals);
-        let mut found: Vec<_> = of_certificates(metrics, now.wall).collect();
+        let mut found: Vec<_> = of_certificates(metrics, now.wall)
+            .chain(of_dropped_data(metrics))
+            .collect();
         for (name, bound, seconds, code) in CHECKS {
             for (label, value) in samples(metrics, name) {
                 let key = (name, label.cloned());
@@ -226,6 +228,16 @@ fn of_certificates(metrics: &Metrics, wall: Millis) -> impl Iterator<Item = Prob
                 ..labelled(ProblemKind::CertificateExpires, side)
             }),
         }
+    })
+}
+
+fn of_dropped_data(metrics: &Metrics) -> impl Iterator<Item = Problem> {
+    samples(metrics, "rollcall_dropped_for_space_bytes").filter_map(|(data, value)| match value {
+        Value::Gauge(bytes) if bytes > 0.0 => Some(Problem {
+            count: Some((bytes as usize).div_ceil(1 << 20)),
+            ..labelled(ProblemCode::DroppedForSpace, data)
+        }),
+        _ => None,
     })
 }
 

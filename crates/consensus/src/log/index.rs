@@ -183,6 +183,15 @@ impl Index {
         }
     }
 
+    /// The number of entries that begin before the last `n_bytes` of the files.
+    pub(super) fn n_entries_before_last(&self, n_bytes: u64) -> u64 {
+        let is_before = |slot: &Slot| {
+            let files = self.files.iter().filter(|file| file.number >= slot.place.file);
+            files.map(|file| file.length).sum::<u64>() > slot.place.offset + n_bytes
+        };
+        self.purged.next_index() + self.slots.partition_point(is_before) as u64
+    }
+
     /// The oldest file with an entry that is needed.
     pub(super) fn first_needed_file(&self) -> u64 {
         self.slots.front().map_or(u64::MAX, |first| first.place.file)

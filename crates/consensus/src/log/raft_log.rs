@@ -132,6 +132,11 @@ impl RaftLog {
         self.writer.size()
     }
 
+    /// The number of entries that begin before the last `n_bytes` of the files.
+    pub(crate) fn n_entries_before_last(&self, n_bytes: u64) -> u64 {
+        self.index.read().n_entries_before_last(n_bytes)
+    }
+
     /// Size of the records that wait for the disk, in bytes.
     pub(crate) fn queued_bytes(&self) -> u64 {
         self.writer.queued_bytes()

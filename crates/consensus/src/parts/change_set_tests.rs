@@ -241,3 +241,25 @@ fn a_file_that_waits_for_its_removal_has_no_other_rollout_and_the_promotion_is_o
     assert!(!rollouts::is_open(&store.0, &key("b")).unwrap());
     assert!(!store.changes_nothing(set([edit("a", first + 1, None), edit("b", 0, None)])));
 }
+
+/// SF-9
+#[test]
+fn a_set_with_a_removal_adds_data_if_its_new_contents_are_larger_than_those_that_go() {
+    let store = Store::with_set();
+    let adds_data = |edits: Vec<Edit>| {
+        let command = set(edits);
+        assert!(command.adds_data());
+        command
+            .as_exchange()
+            .is_none_or(|it| it.adds_data(&store.0).unwrap())
+    };
+    assert!(adds_data(vec![
+        edit("large", 0, None),
+        removal("a", 1),
+        removal("b", 2)
+    ]));
+    assert!(adds_data(vec![edit("c", 0, None), removal("missing", 0)]));
+    assert!(adds_data(vec![edit("a", 1, None), edit("b", 2, None)]));
+    assert!(!adds_data(vec![edit("a", 1, None), removal("b", 2)]));
+    assert!(!set([removal("a", 1), removal("b", 2)]).adds_data());
+}

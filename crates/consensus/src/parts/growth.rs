@@ -1,7 +1,30 @@
 //! Says which commands can fill a disk, so that a store that is short of space refuses only those.
 
-use super::configurations::{self, Action};
+use super::configurations::{self, Action, Key, ReleaseKey};
 use super::{Command, bridge, instances, proposals, rollouts, secrets};
+use crate::tables::{ReadRows, RowsError, Tables};
+
+/// A write that removes some contents, and publishes others. The removal of one version of a skill also publishes its manifest.
+#[derive(Debug)]
+pub(crate) struct Exchange {
+    /// Size of the new contents, in bytes.
+    published: u64,
+    /// The configurations whose formal releases it removes or replaces.
+    keys: Vec<Key>,
+}
+
+impl Exchange {
+    /// True when the new contents are larger than those that go.
+    pub(crate) fn adds_data(&self, rows: &dyn ReadRows) -> Result<bool, RowsError> {
+        Tables::read_only(rows, |tables| {
+            let present = self
+                .keys
+                .iter()
+                .filter_map(|key| configurations::release(tables, key, &ReleaseKey::Formal));
+            self.published > present.map(|release| release.size).sum()
+        })
+    }
+}
 
 impl Command {
     /// False for removals, for what ends or continues work that has begun, and for parts whose limits keep them small. Logins
@@ -17,11 +40,15 @@ impl Command {
                     }
             ),
             Command::If(_, replacement) => Command::from(replacement.clone()).adds_data(),
-            Command::Configurations(command) => adds_contents(command),
+            Command::Configurations(configurations::Command::Publish(..)) => true,
+            Command::Configurations(command) => publishes(actions(command)),
             Command::Rollouts(command) => matches!(command, rollouts::Command::Start(..)),
             // The proposal of a removal has no text.
             Command::Proposals(command)
-            | Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => {
+            | Command::ClosedProposals(
+                proposals::ClosedCommand::Keep(command, _)
+                | proposals::ClosedCommand::OpenWithinShare(command, _),
+            ) => {
                 matches!(command, proposals::Command::Open { text, .. } if !text.is_empty())
             }
             Command::Bridge(command) => {
@@ -31,7 +58,10 @@ impl Command {
                 command,
                 secrets::Command::Destroy(_) | secrets::Command::Reencrypt(_)
             ),
-            Command::ClosedProposals(proposals::ClosedCommand::Forget(_))
+            Command::ClosedProposals(
+                proposals::ClosedCommand::Forget(_) | proposals::ClosedCommand::DropTexts(_),
+            )
+            | Command::Notices(_)
             | Command::Users(_)
             | Command::Webhooks(_)
             | Command::Baselines(_)
@@ -40,36 +70,56 @@ impl Command {
             | Command::Restores(_) => false,
         }
     }
+
+    /// Says so if the rows decide whether the command [adds data](Command::adds_data).
+    pub(crate) fn as_exchange(&self) -> Option<Exchange> {
+        let Command::Configurations(command) = self else {
+            return None;
+        };
+        let (mut published, mut keys, mut removes) = (0, Vec::new(), false);
+        for action in actions(command) {
+            let is_formal = match action {
+                Action::Publish(publication) => {
+                    published += publication.text.len() as u64;
+                    publication.audience.is_none()
+                }
+                Action::Remove(_, which) => {
+                    removes = true;
+                    *which == ReleaseKey::Formal
+                }
+                Action::Promote(..) => false,
+            };
+            keys.extend(is_formal.then(|| action.key().clone()));
+        }
+        removes.then_some(Exchange { published, keys })
+    }
 }
 
-fn adds_contents(command: &configurations::Command) -> bool {
+/// The actions of a command that consists of edits.
+fn actions(command: &configurations::Command) -> Vec<&Action> {
     use configurations::Command as Plain;
     match command {
-        Plain::Publish(..) => true,
-        Plain::Edit(edit) => publishes([&edit.action]),
+        Plain::Edit(edit) => vec![&edit.action],
         Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => {
-            publishes(edits.iter().map(|edit| &edit.action))
+            edits.iter().map(|edit| &edit.action).collect()
         }
         Plain::RuledBatch(edits, ..) | Plain::Together(edits, _) => {
-            publishes(edits.iter().map(|(edit, _)| &edit.action))
+            edits.iter().map(|(edit, _)| &edit.action).collect()
         }
-        Plain::Remove(..)
+        Plain::Publish(..)
+        | Plain::Remove(..)
         | Plain::Promote(..)
         | Plain::Complete
         | Plain::SetRule(_)
         | Plain::SetEnforcingRule(_)
         | Plain::RemoveRule(_)
         | Plain::Evict(_)
-        | Plain::Mark(_) => false,
+        | Plain::Mark(_) => Vec::new(),
     }
 }
 
-/// True when there are more publications than removals. The removal of one version of a skill also publishes its manifest.
 fn publishes<'a>(actions: impl IntoIterator<Item = &'a Action>) -> bool {
-    let balance = actions.into_iter().map(|action| match action {
-        Action::Publish(_) => 1,
-        Action::Remove(..) => -1,
-        Action::Promote(..) => 0,
-    });
-    balance.sum::<i64>() > 0
+    actions
+        .into_iter()
+        .any(|action| matches!(action, Action::Publish(_)))
 }

@@ -61,6 +61,8 @@ pub enum Command {
     Restores(restores::Command),
     /// Replaces or removes something, if it still has this checksum. `None`: if it does not exist.
     If(Option<u64>, conditions::Replacement),
+    /// Removes old notices.
+    Notices(notices::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -92,6 +94,8 @@ pub enum Outcome {
     Restores(restores::Outcome),
     /// Of [`Command::If`]: nothing is written, because the condition does not hold.
     Changed,
+    /// Of old notices.
+    Notices(notices::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -158,6 +162,7 @@ part_commands! {
     webhooks => Webhooks,
     rollouts => Rollouts,
     proposals => Proposals,
+    notices => Notices,
     bridge => Bridge,
     baselines => Baselines,
     secrets => Secrets,
@@ -273,6 +278,10 @@ impl Command {
                 level_of_proposals(command).max(6)
             }
             Command::ClosedProposals(proposals::ClosedCommand::Forget(_)) => 6,
+            Command::ClosedProposals(
+                proposals::ClosedCommand::DropTexts(_) | proposals::ClosedCommand::OpenWithinShare(..),
+            ) => proposals::closed::SIZES_LEVEL,
+            Command::Notices(notices::Command::RemoveBefore(_)) => notices::LEVEL,
             Command::Baselines(baselines::Command::Set { .. }) => 6,
             Command::Baselines(baselines::Command::SetOwned { .. }) => baselines::OWNERS_LEVEL,
             Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_)) => {
@@ -325,7 +334,12 @@ impl Command {
                 // No rollout is open beside a bridge: whichever starts second is refused.
                 rollouts::Command::Update(_) | rollouts::Command::Forget(..) => false,
             },
-            Command::ClosedProposals(proposals::ClosedCommand::Forget(_)) => false,
+            Command::ClosedProposals(
+                proposals::ClosedCommand::Forget(_)
+                | proposals::ClosedCommand::DropTexts(_)
+                | proposals::ClosedCommand::OpenWithinShare(..),
+            )
+            | Command::Notices(_) => false,
             Command::Proposals(command)
             | Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => match command {
                 proposals::Command::Approve(..) => true,
@@ -350,7 +364,8 @@ impl Command {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
             Command::Proposals(command) => Outcome::Proposals(command.apply(tables, None)),
-            Command::ClosedProposals(command) => Outcome::Proposals(command.apply(tables)),
+            Command::ClosedProposals(command) => command.apply(tables),
+            Command::Notices(command) => Outcome::Notices(command.apply(tables)),
             Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
             Command::Baselines(command) => Outcome::Baselines(command.apply(tables)),
             Command::Secrets(command) => Outcome::Secrets(command.apply(tables)),

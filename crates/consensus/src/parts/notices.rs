@@ -14,6 +14,9 @@ use crate::tables::{ReadRows, RowChange, RowsError, SerializeError, Tables, full
 /// Number of notices that are kept. It decides what commands do, so it is the same in all versions.
 pub(crate) const MAX_NOTICES: u64 = 10_000;
 
+/// The level of [`Command`].
+pub const LEVEL: u8 = 13;
+
 /// Key of the row with the number of notices. It follows all of them.
 const COUNT: [u8; 9] = [u8::MAX; 9];
 
@@ -53,6 +56,42 @@ pub struct Notice {
     pub reason: Option<SmolStr>,
     /// Further fields for webhooks, as a JSON object; or empty.
     pub details: String,
+}
+
+/// A change of the notices.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Removes those with a lower number, which [`first_kept`] has chosen.
+    RemoveBefore(u64),
+}
+
+/// What a command has done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// They are gone.
+    Removed,
+}
+
+impl Command {
+    /// Does what the command says.
+    pub(super) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        let Command::RemoveBefore(end) = self;
+        let mut old = Vec::new();
+        tables.scan_queue(NOTICES, &[], |key, _| {
+            match number_in(key).filter(|number| *number < end) {
+                Some(number) => {
+                    old.push(number);
+                    ControlFlow::Continue(())
+                }
+                None => ControlFlow::Break(()),
+            }
+        });
+        let left = count(tables).saturating_sub(old.len() as u64);
+        tables.put(NOTICES, &COUNT, left.to_be_bytes().to_vec());
+        old.into_iter()
+            .for_each(|number| tables.remove(NOTICES, &number.to_be_bytes()));
+        Outcome::Removed
+    }
 }
 
 impl Notice {
@@ -100,10 +139,7 @@ pub(super) fn add(tables: &mut Tables<'_>, notice: &Notice) {
         number += 1;
     }
     tables.put(NOTICES, &number.to_be_bytes(), row);
-    let count = tables
-        .get(NOTICES, &COUNT)
-        .and_then(|row| number_in(&row))
-        .unwrap_or(0);
+    let count = count(tables);
     if count < MAX_NOTICES {
         return tables.put(NOTICES, &COUNT, (count + 1).to_be_bytes().to_vec());
     }
@@ -113,6 +149,30 @@ pub(super) fn add(tables: &mut Tables<'_>, notice: &Notice) {
         ControlFlow::Break(())
     });
     tables.remove(NOTICES, &oldest);
+}
+
+fn count(tables: &mut Tables<'_>) -> u64 {
+    let row = tables.get(NOTICES, &COUNT);
+    row.and_then(|row| number_in(&row)).unwrap_or(0)
+}
+
+/// If the notices have more than `budget` bytes: the number from which on they fit into nine tenths of it. Those from the number
+/// `spared` on stay, also above the budget.
+///
+/// # Errors
+/// The disk does not answer, or its answer is damaged.
+pub fn first_kept(rows: &dyn ReadRows, budget: u64, spared: u64) -> Result<Option<u64>, RowsError> {
+    let [first, end] = [0, u64::MAX].map(|number| full_key(NOTICES, &number.to_be_bytes()));
+    let (mut bytes, mut first_kept) = (0, None);
+    rows.scan_back(first.as_slice()..end.as_slice(), &mut |key, row| {
+        bytes += row.len() as u64;
+        if bytes > budget - budget / 10 && first_kept.is_none() {
+            let number = key.get(1..).and_then(number_in);
+            first_kept = number.filter(|number| *number < spared).map(|number| number + 1);
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(first_kept.filter(|_| bytes > budget))
 }
 
 fn number_in(bytes: &[u8]) -> Option<u64> {

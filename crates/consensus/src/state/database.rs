@@ -17,8 +17,8 @@ use tokio::time::Instant;
 
 use crate::damage::OpenError;
 use crate::local_faults::LocalFaults;
-use crate::parts::Change;
 use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
+use crate::state::batch::Batch;
 use crate::state::deferred_texts::{self, DeferredTexts, NextRow};
 use crate::state::disk_rows::{Buffers, DiskRows, Moment, Reached, Unwritten};
 use crate::state::redb_file::{RedbFile, WriteError, begin, classify};
@@ -46,7 +46,7 @@ const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) struct Done {
     /// One for each entry.
     pub(super) outcomes: Vec<Applied>,
-    pub(super) changes: Vec<Change>,
+    pub(super) changes: Batch,
 }
 
 /// Applied entries that the disk may not have.
@@ -424,7 +424,7 @@ impl Database {
 fn apply(rows: &mut dyn Rows, reached: &mut Reached, entries: &[Entry]) -> Result<Done, RowsError> {
     let mut done = Done {
         outcomes: Vec::with_capacity(entries.len()),
-        changes: Vec::new(),
+        changes: Batch::default(),
     };
     for entry in entries {
         let (outcomes, changes) = match &entry.payload {
@@ -436,7 +436,7 @@ fn apply(rows: &mut dyn Rows, reached: &mut Reached, entries: &[Entry]) -> Resul
             }
         };
         done.outcomes.push(Applied(outcomes));
-        done.changes.extend(changes.iter().filter_map(Change::read));
+        changes.iter().for_each(|row| done.changes.add(row));
         reached.0 = Some(entry.log_id);
     }
     Ok(done)

@@ -14,14 +14,15 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tracing::warn;
 
+use super::batch::{Batch, OVERHEAD};
 use super::database::Database;
 use super::disk_rows::{self, Moment};
 use super::redb_file::{WriteError, classify};
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
 
-/// Largest number of changes that are kept.
-const KEPT: usize = 20_000;
+/// Largest size of the changes that are kept, in bytes. The newest ones always stay.
+const KEPT_BYTES: usize = 8 << 20;
 /// Number of rows that a reader gets at a time.
 const CHUNK: usize = 1_000;
 /// Pause after the rows could not be read.
@@ -58,8 +59,8 @@ struct Recent {
     /// The changes after this number of entries are kept.
     since: u64,
     /// Changes, each with the number of applied entries after them.
-    batches: VecDeque<(u64, Arc<[Change]>)>,
-    n_changes: usize,
+    batches: VecDeque<(u64, Batch)>,
+    n_bytes: usize,
     n_readers: u64,
 }
 
@@ -79,15 +80,16 @@ impl Feed {
     }
 
     /// Adds what the entries up to the number `applied` have changed.
-    pub(super) fn publish(&self, applied: u64, changes: Vec<Change>) {
+    pub(super) fn publish(&self, applied: u64, mut batch: Batch) {
+        batch.changes.shrink_to_fit();
         let mut recent = self.0.recent.lock();
-        recent.n_changes += changes.len();
-        recent.batches.push_back((applied, changes.into()));
-        while recent.n_changes > KEPT || recent.batches.len() > KEPT {
-            let Some((applied, changes)) = recent.batches.pop_front() else {
-                break;
-            };
-            recent.n_changes -= changes.len();
+        recent.n_bytes += OVERHEAD + batch.n_bytes;
+        recent.batches.push_back((applied, batch));
+        while recent.n_bytes > KEPT_BYTES
+            && recent.batches.len() > 1
+            && let Some((applied, batch)) = recent.batches.pop_front()
+        {
+            recent.n_bytes -= OVERHEAD + batch.n_bytes;
             recent.since = applied;
         }
         drop(recent);
@@ -98,7 +100,7 @@ impl Feed {
     pub(super) fn restart(&self, applied: u64) {
         let mut recent = self.0.recent.lock();
         recent.batches.clear();
-        recent.n_changes = 0;
+        recent.n_bytes = 0;
         recent.since = applied;
         drop(recent);
         self.0.applied.send_replace(applied);
@@ -275,7 +277,7 @@ impl Reader {
                 break;
             }
             self.position = *applied;
-            changes.extend_from_slice(batch);
+            changes.extend_from_slice(&batch.changes);
         }
         (!changes.is_empty()).then_some(Update::Changes(changes))
     }
@@ -324,4 +326,39 @@ pub(super) fn chunk(
     });
     read.map_err(classify)?;
     Ok((changes, last))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::parts::instances::{Command, Key};
+    use crate::tables::{MemoryRows, Tables};
+
+    fn batch(size: usize) -> Batch {
+        let key = Key {
+            namespace: "n".into(),
+            group: "g".into(),
+            service: "s".into(),
+            ip: "10.0.0.1".into(),
+            port: 80,
+        };
+        let (mut rows, mut batch, value) = (MemoryRows::new(), Batch::default(), vec![1; size]);
+        let mut tables = Tables::new(&mut rows, 1);
+        crate::Command::from(Command::Put { key, value }).apply(&mut tables);
+        tables.finish().unwrap().iter().for_each(|row| batch.add(row));
+        batch
+    }
+
+    /// SF-8
+    #[test]
+    fn the_feed_keeps_many_small_changes_few_large_ones_and_always_the_last() {
+        let n_kept = |size, n_batches| {
+            let feed = Feed::new(0);
+            (1..=n_batches).for_each(|applied| feed.publish(applied, batch(size)));
+            n_batches - feed.0.recent.lock().since
+        };
+        assert_eq!(n_kept(100, 10_000), 10_000);
+        assert_eq!(n_kept(1 << 20, 20), 7);
+        assert_eq!(n_kept(9 << 20, 2), 1);
+    }
 }

@@ -14,11 +14,12 @@
 //! | `overlay.rs` | lets redb read a file on a full disk |
 //! | `snapshot_file.rs` | all rows in one file, for members that are far behind |
 //! | `snapshots.rs` | the snapshot of this node: how it is written, installed, and repaired after damage or a crash |
-//! | `feed.rs` | the changes for readers within the node |
+//! | `feed.rs`, `batch.rs` | the changes for readers within the node |
 //! | `contents.rs` | all rows of one moment, for a backup |
 //! | `checkpoints.rs` | the digests of all rows of one moment, for the comparison of replicas |
 //! | `raft_state.rs` | the state as openraft wants it |
 
+mod batch;
 mod checkpoints;
 mod contents;
 mod database;

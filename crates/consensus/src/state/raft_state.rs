@@ -17,6 +17,7 @@ use rollcall_os::blocking_work::run_blocking;
 use tokio::sync::Notify;
 use tracing::{error, info, warn};
 
+use super::batch::Batch;
 use super::checkpoints::Checkpoints;
 use super::contents::Contents;
 use super::database::{Database, Done};
@@ -379,7 +380,7 @@ impl Shared {
                 self.database.apply_later(entries);
                 Ok(Done {
                     outcomes: entries.iter().map(|_| Applied(Vec::new())).collect(),
-                    changes: Vec::new(),
+                    changes: Batch::default(),
                 })
             }
             applied => applied,

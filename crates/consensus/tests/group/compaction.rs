@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::net::{Cluster, put};
+use crate::net::{Cluster, put, read};
 use crate::snapshots::outrun_the_log;
 
 #[tokio::test(start_paused = true)]
@@ -53,4 +53,31 @@ async fn only_a_leader_with_a_member_that_waits_has_a_second_copy_of_the_data() 
     assert_eq!(have_rows(), [true, false]);
     outrun_the_log(&cluster, leader, 2).await;
     assert_eq!(have_rows(), [false, false]);
+}
+
+/// OA6-1
+#[tokio::test(start_paused = true)]
+async fn a_slow_member_does_not_hold_the_log_of_the_leader_and_catches_up_later() {
+    const MIB: u64 = 1 << 20;
+    let mut cluster = Cluster::stopped_in_memory(3, 1);
+    cluster.log_growth = 4 * MIB;
+    for node in 0..3 {
+        cluster.run(node).await;
+    }
+    cluster.settled(&[0, 1, 2]).await;
+    let leader = cluster.leader().unwrap();
+    let slow = (leader + 1) % 3;
+    *cluster.net.slow_receiver.lock() = Some(cluster.addresses[slow].clone());
+    for number in 0..200_u8 {
+        put(&cluster.store(leader), "a", &vec![number; 200_000]).await;
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        // Only whole files of 16 MiB go.
+        let size = cluster.status(leader).log_bytes;
+        assert!(size < 28 * MIB, "{size} bytes after {number} writes");
+    }
+    cluster
+        .until(|| cluster.status(slow).applied == cluster.status(leader).applied)
+        .await;
+    assert_eq!(cluster.leader(), Some(leader));
+    assert!(read(&cluster.store(slow)).await["a"] == vec![199; 200_000]);
 }

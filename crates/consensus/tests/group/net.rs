@@ -63,6 +63,8 @@ pub(crate) struct Net {
     pub(crate) latency: Mutex<Duration>,
     /// Time that each message needs for each kibibyte.
     pub(crate) slowness: Mutex<Duration>,
+    /// The node whose requests arrive with 4 Mbit/s.
+    pub(crate) slow_receiver: Mutex<Option<String>>,
     /// The node that loses requests above 1,400 bytes in both directions, as with a wrong MTU.
     pub(crate) wrong_mtu: Mutex<Option<String>>,
     pub(crate) forger: Mutex<Option<Forger>>,
@@ -121,7 +123,11 @@ impl Net {
             set_level::<Head>(&mut message, level);
         }
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
-        let sending = *self.slowness.lock() * (message.len() >> 10) as u32 + *self.latency.lock();
+        let per_kib = match self.slow_receiver.lock().as_ref() == Some(&to) {
+            true => Duration::from_millis(2),
+            false => *self.slowness.lock(),
+        };
+        let sending = per_kib * (message.len() >> 10) as u32 + *self.latency.lock();
         if !sending.is_zero() {
             sleep(sending).await;
         }

@@ -11,6 +11,7 @@ use std::ops::ControlFlow;
 use super::history::{self, ChangeKind};
 use super::{Key, ReleaseKey, publish, queries};
 use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF};
+use crate::parts::webhooks;
 use crate::tables::{ReadRows, RowsError, Tables, full_key};
 
 /// Largest number of entries in one plan, which bounds its memory.
@@ -24,6 +25,36 @@ const MAX_LAST_CHANGE: usize = 10;
 /// The disk does not answer, or its answer is damaged.
 pub fn history_bytes(rows: &dyn ReadRows) -> Result<u64, RowsError> {
     Tables::read_only(rows, history::n_bytes)
+}
+
+/// The number from which on entries and notices must stay, because webhooks make their events from them.
+///
+/// # Errors
+/// As [`history_bytes`].
+pub fn first_awaited(rows: &dyn ReadRows) -> Result<u64, RowsError> {
+    match webhooks::all(rows)?.is_empty() {
+        true => Ok(u64::MAX),
+        false => Ok(webhooks::checkpoint(rows)?.cursor),
+    }
+}
+
+/// Size of the entries from [`first_awaited`] on, in bytes.
+pub(crate) fn awaited_bytes(rows: &dyn ReadRows) -> Result<u64, RowsError> {
+    let (first, mut bytes) = (row_key(first_awaited(rows)?), 0);
+    rows.scan_from(&[CONFIGURATION_HISTORY.0], &first, &mut |_, row| {
+        bytes += size(row);
+        ControlFlow::Continue(())
+    })?;
+    Ok(bytes)
+}
+
+/// Size of the entries with these numbers, in bytes.
+///
+/// # Errors
+/// As [`history_bytes`].
+pub fn bytes_of(rows: &dyn ReadRows, numbers: &[u64]) -> Result<u64, RowsError> {
+    let size_of = |number: &u64| Ok(rows.get(&row_key(*number))?.map_or(0, |row| size(&row)));
+    numbers.iter().map(size_of).sum()
 }
 
 /// The numbers of the entries to evict from a history above `budget` bytes, in ascending order. A plan reads the whole index, so

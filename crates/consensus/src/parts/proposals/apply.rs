@@ -10,24 +10,51 @@ use super::{Closing, Command, Effect, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome, Pr
 use crate::parts::configurations::rules::{Exemption, Reach};
 use crate::parts::configurations::{self, Command as Plain};
 use crate::parts::notices::{self, Notice, NoticeKind};
-use crate::parts::rollouts;
 use crate::parts::table_numbers::{PROPOSAL_TEXTS, PROPOSALS};
+use crate::parts::{self, rollouts};
 use crate::tables::Tables;
 
 impl closed::Command {
     /// Does what the command says.
-    pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
-        match self {
+    pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> parts::Outcome {
+        parts::Outcome::Proposals(match self {
             closed::Command::Keep(command, reach) => command.apply(tables, Some(reach)),
             closed::Command::Forget(ids) => {
                 ids.into_iter().for_each(|id| closed::forget(tables, id));
                 Outcome::Closed(tables.version())
             }
-        }
+            closed::Command::DropTexts(ids) => {
+                ids.into_iter().for_each(|id| closed::drop_text(tables, id));
+                Outcome::Closed(tables.version())
+            }
+            closed::Command::OpenWithinShare(command, share) if command.n_own_files(tables) > share => {
+                Outcome::TooMany
+            }
+            // From the top, where the checks of secrets are.
+            closed::Command::OpenWithinShare(command, _) => {
+                return parts::Command::from(closed::Command::Keep(command, Reach::Listeners)).apply(tables);
+            }
+        })
     }
 }
 
 impl Command {
+    /// The number of open files that the author of a new proposal has with it.
+    fn n_own_files(&self, tables: &mut Tables<'_>) -> usize {
+        let Command::Open {
+            proposal, replaces, ..
+        } = self
+        else {
+            return 0;
+        };
+        let others = all(tables).into_iter().filter(|(id, other)| {
+            other.author.user == proposal.author.user
+                && Some(*id) != *replaces
+                && other.digest != proposal.digest
+        });
+        proposal.files.len() + others.map(|(_, other)| other.files.len()).sum::<usize>()
+    }
+
     /// Does what the command says. Only within [`closed::Command::Keep`] it has a reach, and keeps what it closes.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>, reach: Option<Reach>) -> Outcome {
         let keeps = reach.is_some();

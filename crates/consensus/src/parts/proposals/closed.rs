@@ -1,5 +1,9 @@
 //! Closed proposals. They stay for some days with their outcome and their text, so that authors can await and revise them.
+//!
+//! One member chooses which of them go for their size, and the log carries the ids.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
@@ -7,10 +11,13 @@ use serde::{Deserialize, Serialize};
 use super::{Closing, Dismissal, Proposal};
 use crate::parts::configurations::rules::Reach;
 use crate::parts::table_numbers::{CLOSED_PROPOSALS, PROPOSAL_TEXTS};
-use crate::tables::{DeserializeError, RowChange, SerializeError, Tables};
+use crate::tables::{DeserializeError, ReadRows, RowChange, RowsError, SerializeError, Tables};
 
 /// Largest number of closed proposals. It decides what commands do, so it is the same in all versions.
 pub(crate) const MAX_CLOSED: usize = 1_000;
+
+/// The level of [`Command::DropTexts`] and [`Command::OpenWithinShare`].
+pub const SIZES_LEVEL: u8 = 13;
 
 /// How a proposal has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +50,21 @@ pub enum Command {
     Keep(super::Command, Reach),
     /// Removes those with these ids.
     Forget(Vec<u64>),
+    /// Removes only the texts of those with these ids.
+    DropTexts(Vec<u64>),
+    /// Does a [`Command::Keep`], unless it opens a proposal with which its author has more than this number of open files.
+    OpenWithinShare(super::Command, usize),
+}
+
+/// What a closed proposal takes, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Size {
+    /// Its id.
+    pub id: u64,
+    /// All but its text. Each member has this in memory.
+    pub row: u64,
+    /// Its text, if it still has one.
+    pub text: u64,
 }
 
 /// A closed proposal has changed.
@@ -123,4 +145,45 @@ pub(super) fn forget(tables: &mut Tables<'_>, id: u64) {
         tables.remove(CLOSED_PROPOSALS, &id.to_be_bytes());
         tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
     }
+}
+
+pub(super) fn drop_text(tables: &mut Tables<'_>, id: u64) {
+    if tables.get(CLOSED_PROPOSALS, &id.to_be_bytes()).is_some() {
+        tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
+    }
+}
+
+/// The sizes of all closed proposals, those first that stay longest: the newest ones, and before them those that have started a
+/// rollout, because they say who may not promote it.
+///
+/// # Errors
+/// The disk does not answer, or its answer is damaged.
+pub fn sizes(rows: &dyn ReadRows) -> Result<Vec<Size>, RowsError> {
+    let (mut texts, mut found) = (BTreeMap::new(), BTreeMap::new());
+    rows.scan(&[PROPOSAL_TEXTS.0], &mut |key, text| {
+        texts.extend(
+            key.last_chunk()
+                .map(|id| (u64::from_be_bytes(*id), text.len() as u64)),
+        );
+        ControlFlow::Continue(())
+    })?;
+    rows.scan(&[CLOSED_PROPOSALS.0], &mut |_, row| {
+        if let Ok((Closing { id, time, .. }, ending)) = postcard::from_bytes(row) {
+            let (row, text) = (row.len() as u64, texts.get(&id).copied().unwrap_or_default());
+            let rank = Reverse((matches!(ending, Ending::RolledOut(_)), time, id));
+            found.insert(rank, Size { id, row, text });
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(found.into_values().collect())
+}
+
+/// Those of `sizes` whose `part` no longer fits into `budget` bytes.
+pub fn beyond(sizes: &[Size], budget: u64, part: fn(&Size) -> u64) -> Vec<Size> {
+    let mut sum = 0;
+    let is_beyond = |size: &&Size| {
+        sum += part(size);
+        sum > budget && part(size) > 0
+    };
+    sizes.iter().filter(is_beyond).copied().collect()
 }

@@ -533,3 +533,84 @@ fn the_commands_that_name_a_reach_have_level_6_and_their_bytes_never_change() {
     world.keep(dismissal);
     assert_eq!(world.rows[&key(15)], [closing, &[3, 0], &open].concat());
 }
+
+/// SF-9
+#[test]
+fn an_author_opens_no_more_files_than_her_share_but_can_repeat_and_replace() {
+    let mut world = World::default();
+    let mut open = |author, text, replaces| {
+        let command = closed::Command::OpenWithinShare(opening(author, text, replaces), 2);
+        world.apply(command.into()) != parts::Outcome::Proposals(Outcome::TooMany)
+    };
+    assert!(open("ann", "1", None) && open("ann", "2", None));
+    assert!(!open("ann", "3", None));
+    assert!(open("bob", "3", None) && open("ann", "2", None) && open("ann", "3", Some(1)));
+    assert_eq!(world.closed(1), (Some(Ending::Replaced(6)), Some("1".into())));
+}
+
+/// SF-9
+#[test]
+fn the_oldest_texts_of_closed_proposals_go_by_their_size_and_the_endings_stay() {
+    let mut world = World::default();
+    for (id, text) in (0..).zip(["old", "older", "new", "open"]) {
+        world.keep(opening("ann", text, Some(id).filter(|id| *id > 0)));
+    }
+    let beyond = |world: &World, budget| {
+        let sizes = closed::sizes(&world.rows).unwrap();
+        Vec::from_iter(
+            closed::beyond(&sizes, budget, |size| size.text)
+                .iter()
+                .map(|size| size.id),
+        )
+    };
+    assert_eq!(
+        [11, 10, 7].map(|budget| beyond(&world, budget)),
+        [vec![], vec![1], vec![2, 1]]
+    );
+    world.apply(closed::Command::DropTexts(vec![1, 2, 4]).into());
+    assert_eq!(world.closed(2), (Some(Ending::Replaced(3)), None));
+    assert_eq!((beyond(&world, 0), world.text(4)), (vec![3], Some("open".into())));
+}
+
+#[test]
+fn the_oldest_notices_go_by_their_size_unless_webhooks_await_them() {
+    let mut world = World::default();
+    for number in 0..10 {
+        world.keep(opening("ann", &number.to_string(), None));
+    }
+    let all = |world: &World| notices::last_in(&world.rows, 0..u64::MAX, 100).unwrap();
+    let size = world
+        .rows
+        .values()
+        .filter(|row| row.starts_with(b"\x06public"))
+        .map(Vec::len)
+        .min();
+    let (size, before) = (size.unwrap() as u64, all(&world));
+    let first_kept = |budget, spared| notices::first_kept(&world.rows, budget, spared).unwrap();
+    assert_eq!(first_kept(size * 10, u64::MAX), None);
+    assert_eq!(first_kept(0, before[0].0), None);
+    assert_eq!(first_kept(0, before[2].0), Some(before[1].0 + 1));
+    let command = notices::Command::RemoveBefore(first_kept(size * 5, u64::MAX).unwrap());
+    world.apply(command.into());
+    assert_eq!(all(&world), before[6..]);
+}
+
+#[test]
+fn the_commands_about_sizes_have_level_13_and_their_bytes_never_change() {
+    let open = opening("ann", "4", None);
+    let open_bytes = postcard::to_vec(&open).unwrap();
+    let forms: [(parts::Command, Vec<u8>); 3] = [
+        (closed::Command::DropTexts(vec![5]).into(), vec![7, 2, 1, 5]),
+        (
+            closed::Command::OpenWithinShare(open, 9).into(),
+            [&[7, 3], open_bytes.as_slice(), &[9]].concat(),
+        ),
+        (notices::Command::RemoveBefore(5).into(), vec![14, 0, 5]),
+    ];
+    for (command, bytes) in forms {
+        assert_eq!(
+            (command.level(), postcard::to_vec(&command).unwrap()),
+            (13, bytes)
+        );
+    }
+}
