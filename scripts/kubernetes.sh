@@ -4,7 +4,7 @@
 #   scripts/kubernetes.sh            all steps, in less than 15 minutes
 #   scripts/kubernetes.sh STEP...    only these steps; an unknown name prints all names
 #
-# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_PREVIOUS_PROGRAM that of the release 0.8.0. Without them,
+# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_PREVIOUS_PROGRAM that of the release 0.9.0. Without them,
 # the script builds the programs. After a failure, .cache/logs/kubernetes has the logs of all pods, clients and Kubernetes.
 # Needs root, cgroup v1 and micromamba, and installs the rest.
 # shellcheck source=scripts/lib.sh
@@ -14,7 +14,7 @@ if [[ ${1:-} == -* ]]; then
   print_help
   exit
 fi
-former=266a2817
+former=121cf9ae
 lack=$(scripts/mini-cluster.sh lack)
 [ -z "$lack" ] || die "Kubernetes cannot run here: $lack"
 

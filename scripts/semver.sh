@@ -5,7 +5,7 @@
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-release=266a2817
+release=121cf9ae
 version=0.51.0
 tool=$cache/cargo-semver-checks-$version
 # The format of rustdoc's JSON changes with the compiler.
@@ -44,7 +44,7 @@ fi
 [ -d "$baseline" ] || document_release
 document
 
-# From 0.8 to 0.9 the tool would allow every change.
+# From 0.9 to 0.10 the tool would allow every change.
 "$tool/bin/cargo-semver-checks" semver-checks --color never --release-type minor \
   --baseline-rustdoc "$baseline/rollcall_client.json" --current-rustdoc "$build/doc/rollcall_client.json" ||
   die "rollcall-client is not compatible with $release"

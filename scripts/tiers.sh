@@ -176,8 +176,7 @@ tier_ecosystem() {
 tier_upgrade() {
   step scripts/semver.sh
   with_previous_program
-  CLUSTER_TESTS_REFUSED_PROGRAM=${CLUSTER_TESTS_REFUSED_PROGRAM:-$(release_program c73b2d33)}
-  export CLUSTER_TESTS_REFUSED_PROGRAM
+  with_refused_program
   with_program
   RUST_TEST_THREADS=$cpus ignored_tests --test cluster --test native -- rolling_upgrade:: previous_release:: refused_release::
   # Members of this version and of a test-only next one replace each other, forwards and back.
@@ -307,10 +306,16 @@ in_docker() {
   step scripts/docker-engine.sh "$1" "$2" "$python" cluster-tests/deploy/run.py "${@:3}"
 }
 
-# For upgrades of the package and the image from 0.8.0.
+# For upgrades of the package and the image from 0.9.0.
 with_previous_program() {
-  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 266a2817)}
+  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 121cf9ae)}
   export CLUSTER_TESTS_PREVIOUS_PROGRAM
+}
+
+# The release before that one, whose members are refused. The package still checks its settings before an upgrade.
+with_refused_program() {
+  CLUSTER_TESTS_REFUSED_PROGRAM=${CLUSTER_TESTS_REFUSED_PROGRAM:-$(release_program 266a2817)}
+  export CLUSTER_TESTS_REFUSED_PROGRAM
 }
 
 # test_package PROGRAM: installs the Debian package with this program in a container with systemd
@@ -320,6 +325,7 @@ test_package() {
   needs systemd-nspawn systemd-container
   needs ip iproute2
   with_previous_program
+  with_refused_program
   python3 cluster-tests/deploy/package.py "$system" "$1"
 }
 

@@ -3,7 +3,7 @@
     scripts/test.sh deploy
 
 The container has a network of its own, and its changes are gone when it ends.
-CLUSTER_TESTS_PREVIOUS_PROGRAM names the program of 0.8.0.
+CLUSTER_TESTS_PREVIOUS_PROGRAM names the program of 0.9.0, and CLUSTER_TESTS_REFUSED_PROGRAM that of 0.8.0, which needed no `auth`.
 """
 
 import contextlib
@@ -33,8 +33,7 @@ cluster_secret_file = "/etc/rollcall/secret"
 """
 # At another address of loopback, a node would not read the store that it has created at its installation.
 ADDRESSES = [f"192.0.2.{number}" for number in (1, 2, 3)]
-FORMER_COMMIT = "266a2817"
-FORMER, NEW = "/packages/rollcall_0.8.0_test.deb", "/packages/rollcall_1.0_test.deb"
+OLD, FORMER, NEW = (f"/packages/rollcall_{version}_test.deb" for version in ("0.8.0", "0.9.0", "1.0"))
 DROP_IN = "/etc/systemd/system/rollcall.service.d/own.conf"
 FETCH = """
 import sys, urllib.request
@@ -246,16 +245,16 @@ def is_upgraded(machine):
 
 
 def upgrades_a_loopback_node_of_0_8_0_without_a_question(container):
-    container.run("dpkg", "-i", FORMER)
+    container.run("dpkg", "-i", OLD)
     container.get("/nacos/v1/console/namespaces?customNamespaceId=kept&namespaceName=kept", "POST")
     container.add_setting('log_format = "json"')
     is_upgraded(container)
     assert has_data(container)
-    container.run("dpkg", "-i", FORMER)
-    assert has_data(container), "the way back has lost data"
+    container.run("dpkg", "--purge", "rollcall")
 
 
 def finds_an_open_address_in_the_environment_file_of_the_unit(container):
+    container.run("dpkg", "-i", OLD)
     container.write(DROP_IN, "[Service]\nEnvironmentFile=/etc/default/rollcall\n")
     container.write("/etc/default/rollcall", "ROLLCALL_BIND=0.0.0.0\nROLLCALL_ADVERTISE=127.0.0.1:8848\n")
     is_refused(container, 'auth = "on"', 'auth = "off"')
@@ -312,8 +311,8 @@ def forms_a_cluster_of_three(first):
         until("the last node has the permission", lambda: machines[-1].shows("rights", "shop"))
 
 
-def upgrades_an_open_cluster_of_0_8_0_only_with_its_line(first):
-    """Each machine gets the line in another place. After each step, callers without a login write and read at all nodes."""
+def upgrades_a_cluster_of_0_9_0_and_takes_it_back(first):
+    """After each step, callers write and read at all nodes."""
     written = []
 
     def answers(host, query, method, text):
@@ -328,41 +327,44 @@ def upgrades_an_open_cluster_of_0_8_0_only_with_its_line(first):
         for host, name in itertools.product(ADDRESSES, written):
             until(f"{host} has {name}", lambda host=host, name=name: answers(host, name, "GET", "kept"))
 
-    with three_machines(first, FORMER, "") as machines:
-        for machine in machines:
-            is_refused(machine, 'auth = "on"', 'auth = "off"', "warn")
+    with three_machines(first, FORMER, 'auth = "off"\n') as machines:
         all_serve()
-        machines[0].add_setting('auth = "off"')
-        machines[1].write(DROP_IN, "[Service]\nEnvironmentFile=/etc/default/rollcall\n")
-        machines[1].write("/etc/default/rollcall", "ROLLCALL_AUTH=off\n")
-        machines[2].write(DROP_IN, f"[Service]\nExecStart=\nExecStart=/usr/bin/rollcall --config {SETTINGS} \\\n  --auth off\n")
         for machine in machines:
             is_upgraded(machine)
             until("all are up and vote", lambda: all_vote(first))
             all_serve()
-        assert not first.shows("members", r" 0\.8\.0 "), "a node has the former version"
+        assert not first.shows("members", r" 0\.9\.0 "), "a node has the former version"
         for machine in machines:
             machine.run("dpkg", "-i", FORMER)
             until("all are up and vote on the way back", lambda: all_vote(first))
             all_serve()
 
 
-def make_former_package(into):
-    """Packs the program of 0.8.0 with the unit, the settings and the scripts of that release."""
+def make_former_package(into, version, commit, program):
+    """Packs the program of a release with the unit, the settings and the scripts of that release."""
+
+    def source(name):
+        return run("git", "show", f"{commit}:deploy/debian/{name}") + "\n"
+
+    has_conffile = version == "0.8.0"
     with tempfile.TemporaryDirectory() as scratch:
         root = pathlib.Path(scratch, "root")
-        places = {"rollcall.service": UNIT, "rollcall.toml": SETTINGS, "sysusers.conf": "/usr/lib/sysusers.d/rollcall.conf"}
+        (root / "etc/rollcall").mkdir(parents=True)
+        places = {"rollcall.service": UNIT, "sysusers.conf": "/usr/lib/sysusers.d/rollcall.conf"}
+        places["rollcall.toml"] = SETTINGS if has_conffile else "/usr/share/rollcall/rollcall.toml"
         for name, place in (places | {script: f"/DEBIAN/{script}" for script in ("postinst", "prerm", "postrm")}).items():
             file = root / place[1:]
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_text(run("git", "show", f"{FORMER_COMMIT}:deploy/debian/{name}") + "\n")
+            before, is_sourcing, after = source(name).partition(". ./node-settings.sh\n")
+            file.write_text(before + (source("node-settings.sh") if is_sourcing else "") + after)
             file.chmod(0o644 if name in places else 0o755)
-        run("install", "-D", "--strip", os.environ["CLUSTER_TESTS_PREVIOUS_PROGRAM"], root / "usr/bin/rollcall")
-        (root / "DEBIAN/conffiles").write_text(f"{SETTINGS}\n")
-        fields = {"Package": "rollcall", "Version": "0.8.0", "Architecture": run("dpkg", "--print-architecture")}
-        fields |= {"Maintainer": "The Rollcall maintainers", "Description": "the previous release"}
+        run("install", "-D", "--strip", program, root / "usr/bin/rollcall")
+        if has_conffile:
+            (root / "DEBIAN/conffiles").write_text(f"{SETTINGS}\n")
+        fields = {"Package": "rollcall", "Version": version, "Architecture": run("dpkg", "--print-architecture")}
+        fields |= {"Maintainer": "The Rollcall maintainers", "Description": "an earlier release"}
         (root / "DEBIAN/control").write_text("".join(f"{name}: {text}\n" for name, text in fields.items()))
-        run("dpkg-deb", "-Znone", "--root-owner-group", "--build", root, pathlib.Path(into, pathlib.Path(FORMER).name))
+        run("dpkg-deb", "-Znone", "--root-owner-group", "--build", root, pathlib.Path(into, f"rollcall_{version}_test.deb"))
 
 
 def make_packages(into):
@@ -374,7 +376,7 @@ def make_packages(into):
 
 
 def title(test):
-    return test.__name__.replace("0_8_0", "0.8.0").replace("_", " ")
+    return test.__name__.replace("0_8_0", "0.8.0").replace("0_9_0", "0.9.0").replace("_", " ")
 
 
 def main():
@@ -384,12 +386,13 @@ def main():
         ends_with_one_line_for_wrong_settings, keeps_data_when_removed, removes_all_when_purged,
         upgrades_a_loopback_node_of_0_8_0_without_a_question, finds_an_open_address_in_the_environment_file_of_the_unit,
         keeps_0_8_0_where_a_sample_secret_undoes_logins, forms_a_cluster_of_three,
-        upgrades_an_open_cluster_of_0_8_0_only_with_its_line,
+        upgrades_a_cluster_of_0_9_0_and_takes_it_back,
     ]  # fmt: skip
     passed = 0
     with tempfile.TemporaryDirectory(prefix="rollcall-package.") as files:
         make_packages(files)
-        make_former_package(files)
+        make_former_package(files, "0.8.0", "266a2817", os.environ["CLUSTER_TESTS_REFUSED_PROGRAM"])
+        make_former_package(files, "0.9.0", "121cf9ae", os.environ["CLUSTER_TESTS_PREVIOUS_PROGRAM"])
         container = Container(files)
         try:
             until("the system runs", container.is_up)

@@ -63,8 +63,8 @@ def of_release():
 
 def of_upgrades():
     upgrades.build_former_image()
-    yield "a cluster of 0.8.0 with logins gets its first secret node by node", upgrades.cluster_with_logins_gets_its_first_secret
-    yield "an open cluster of 0.8.0 is upgraded only with its line", upgrades.open_cluster_needs_the_line
+    yield "a cluster of 0.9.0 with logins gets its first secret node by node", upgrades.cluster_with_logins_gets_its_first_secret
+    yield "an open cluster of 0.9.0 is upgraded and taken back", upgrades.open_cluster_is_upgraded_and_taken_back
 
 
 def tests():

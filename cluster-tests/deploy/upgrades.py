@@ -1,4 +1,4 @@
-"""Containers of 0.8.0 get the new image one at a time. CLUSTER_TESTS_PREVIOUS_PROGRAM names the program of 0.8.0."""
+"""Containers of 0.9.0 get the new image one at a time. CLUSTER_TESTS_PREVIOUS_PROGRAM names the program of 0.9.0."""
 
 import functools
 import json
@@ -31,7 +31,7 @@ eventually = functools.partial(until, logs=lambda: project("logs", "--tail=20", 
 
 
 class Nodes:
-    """Starts three nodes of 0.8.0. Each step ends with a write, and all nodes that run must then serve all writes."""
+    """Starts three nodes of 0.9.0. Each step ends with a write, and all nodes that run must then serve all writes."""
 
     def __init__(self, variables):
         self.written, self.login = [], ""
@@ -71,17 +71,18 @@ class Nodes:
         self.serve([8858, 8868])
 
 
-def open_cluster_needs_the_line():
-    nodes = Nodes({})
+def open_cluster_is_upgraded_and_taken_back():
+    is_open = {"ROLLCALL_AUTH": "off"}
+    nodes = Nodes(is_open)
     nodes.first_one_refuses({}, 'auth = "on"', 'auth = "off"', "warn")
-    nodes.restart(FORMER, ["nacos1"])
-    nodes.restart({"ROLLCALL_AUTH": "off"})
+    nodes.restart(is_open)
+    nodes.restart(is_open | FORMER)
 
 
 def cluster_with_logins_gets_its_first_secret():
     trust, secret = {"ROLLCALL_TRUST_LISTED_MEMBERS": "true"}, secrets.token_hex(32)
     first, second = "ROLLCALL_CLUSTER_SECRET", "ROLLCALL_SECOND_CLUSTER_SECRET"
-    nodes = Nodes(LOGINS)
+    nodes = Nodes(LOGINS | trust)
     nodes.first_one_refuses(LOGINS, "cluster_secret", "trust_listed_members")
     for step in (trust, trust | {second: secret}, trust | {first: secret, second: "no-secret"}, {first: secret}):
         nodes.restart(LOGINS | step)

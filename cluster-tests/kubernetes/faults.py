@@ -1,33 +1,16 @@
 """Steps that restart or break a cluster of three. Each returns when the cluster is well again."""
 
 import name_server
-from calls import REFUSED, CommandFailed, fetch, note, until
+from calls import REFUSED, fetch, note, until
 from release import CHART, Release
 
 # The command of the manual.
 UPGRADE = ("upgrade", "rollcall", CHART, "--reuse-values")
 
 
-def upgrade_without_auth(release: Release) -> None:
-    """The operator of an open cluster forgets the line. Nothing may change."""
-
-    def state() -> list[object]:
-        objects = [release.get("statefulsets/rollcall", "apis/apps/v1")["spec"], release.get("configmaps/rollcall")["data"]]
-        return objects + [pod["metadata"]["uid"] for pod in release.pods()]
-
-    before = state()
-    try:
-        release.helm(*UPGRADE)
-    except CommandFailed as error:
-        assert "--set settings.auth=off" in str(error) and "--set settings.auth=on" in str(error), error
-    else:
-        raise AssertionError("an open cluster was upgraded without settings.auth")
-    assert state() == before, "refused, but changed"
-
-
 def upgrade(release: Release) -> None:
     secrets, images = release.secrets(), release.images()
-    release.helm(*UPGRADE, "--set=settings.auth=off")
+    release.helm(*UPGRADE)
     release.wait_until_well(3)
     assert not set(images) & set(release.images()), "a pod has the former image"
     assert release.secrets() == secrets, "the upgrade has changed the secret"

@@ -11,7 +11,7 @@ from calls import fetch, note, run, until
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = str(ROOT / "deploy/helm/rollcall")
-# Has the folder `deploy` of the release 0.8.0.
+# Has the folder `deploy` of the release 0.9.0.
 FORMER_ROOT = Path(os.environ["FORMER_RELEASE"])
 # Where `kubectl proxy` serves the API. Polling with kubectl itself would take a core.
 API_PORT = 8001
@@ -38,8 +38,8 @@ class Release:
         self.helm("upgrade", "--install", "rollcall", CHART, *flags)
 
     def install_former(self) -> None:
-        """Installs 0.8.0 with its default, which is an open cluster without the setting `auth`."""
-        self.helm("install", "rollcall", str(FORMER_ROOT / "deploy/helm/rollcall"), f"--set={SMALL_REQUEST}")
+        """Installs an open cluster of 0.9.0."""
+        self.helm("install", "rollcall", str(FORMER_ROOT / "deploy/helm/rollcall"), f"--set={SMALL_REQUEST},settings.auth=off")
 
     def get(self, path: str, api: str = "api/v1") -> Any:
         return json.loads(fetch(f"http://127.0.0.1:{API_PORT}/{api}/namespaces/{self.namespace}/{path}"))

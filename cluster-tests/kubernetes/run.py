@@ -40,7 +40,7 @@ class Step:
 
 SERIES = [
     [
-        Step("upgrade", "`helm upgrade` from 0.8.0", [faults.upgrade_without_auth, faults.upgrade], is_former=True),
+        Step("upgrade", "`helm upgrade` from 0.9.0", [faults.upgrade], is_former=True),
         Step("restart", "rollout restart", [faults.restart]),
     ],
     [

@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 
 const VARIABLE: &str = "CLUSTER_TESTS_PREVIOUS_PROGRAM";
 
-/// The absolute path of the program of 0.8.0, which `CLUSTER_TESTS_PREVIOUS_PROGRAM` names.
+/// The absolute path of the program of 0.9.0, which `CLUSTER_TESTS_PREVIOUS_PROGRAM` names.
 ///
 /// # Errors
 /// The variable is not set, or names no file.

@@ -27,6 +27,8 @@ mod logins;
 mod naming;
 mod nodes;
 mod parameters;
+#[cfg(feature = "all")]
+mod previous_release;
 mod review;
 mod rollouts;
 mod run_cluster;

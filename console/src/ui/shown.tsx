@@ -31,7 +31,7 @@ interface Options<T> {
   text?: (value: T) => string | undefined;
 }
 
-/** The condition that a thing is as it was read; with `null`, that there is none. Nodes before 0.9.0 send no etag, and take none. */
+/** The condition that a thing is as it was read; with `null`, that there is none. */
 export function ifMatchOf(thing: Pick<Schema['Switch'], 'etag'> | null): { ifMatch?: string } {
   return { ifMatch: thing ? (thing.etag ?? undefined) : ABSENT };
 }

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 /// Bytes of the digest in an etag.
 const ETAG_BYTES: usize = 8;
 
-/// Stands for one state of the settings of a thing. A write takes it as `ifMatch`. Nodes before 0.9.0 send none.
+/// Stands for one state of the settings of a thing. A write takes it as `ifMatch`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Etag(pub String);

@@ -80,7 +80,7 @@ pub struct DrainReport {
     pub staying: Vec<StayingService>,
     /// The number of all those.
     pub staying_count: usize,
-    /// The nodes of 0.6.0 that poll the namespace. Their callers do not move.
+    /// The nodes that poll the namespace through a proxy which drops the headers `Rollcall-*`. Their callers do not move.
     pub older_readers: Vec<SiteReader>,
     /// The members that have not reported their readers. They get the drain when they are back.
     pub missing: Vec<MissingMember>,
@@ -140,7 +140,7 @@ pub struct DrainedCalls {
     pub rules: Vec<LendingRule>,
     /// The number of those, with the ones that the caller may not see.
     pub rule_count: usize,
-    /// The nodes of 0.6.0 that poll the namespace. Their callers do not move.
+    /// The nodes that poll the namespace through a proxy which drops the headers `Rollcall-*`. Their callers do not move.
     pub older_readers: Vec<SiteReader>,
     /// The other nodes that poll it, and have callers of its instances, or have not said yet where their callers go.
     #[serde(default)]

@@ -75,15 +75,8 @@ pub(crate) async fn run(client: &Connection, arguments: Backup) -> Result<String
         true => download(client, with_credentials, &mut io::stdout(), None).await,
         false => download_to(client, with_credentials, file).await,
     }?;
-    let secrets = match with_credentials {
-        true => (!check.has_keys()).then(|| {
-            "left out: signing keys and sites, which a node before 0.9.0 does not give out\n".to_owned()
-        }),
-        false => check
-            .left_out()
-            .secrets()
-            .map(|secrets| format!("left out: {secrets}\n")),
-    };
+    let secrets = check.left_out().secrets();
+    let secrets = secrets.map(|secrets| format!("left out: {secrets}\n"));
     if is_output {
         if let Some(secrets) = secrets {
             complain(secrets.trim_end());

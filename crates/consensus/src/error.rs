@@ -69,7 +69,7 @@ fn advice(present: u64, rows: u64, awaited: u64) -> String {
 /// The member with this address is older than the previous release, and is refused.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0} runs a release before 0.8.0. Upgrade all nodes to 0.8.0 first, or stop all nodes and start them with this release"
+    "{0} runs a release before 0.9.0. Upgrade all nodes to 0.9.0 first, or stop all nodes and start them with this release"
 )]
 pub struct OldRelease(pub String);
 

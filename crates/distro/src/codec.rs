@@ -18,6 +18,7 @@ use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use rollcall_core::events::Author;
+use rollcall_core::registry::RecordKey;
 
 use crate::message::{
     AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply,
@@ -30,6 +31,8 @@ pub const FORMAT: u8 = if cfg!(feature = "next-format") { 9 } else { 8 };
 const RETIRED: RangeInclusive<u8> = 2..=4;
 /// The oldest format version in which members work together: that of the previous release. Older members are refused.
 pub const OLDEST_FORMAT: u8 = 8;
+/// The lowest format version that the previous release offers. It tells that release from an older one with the same newest version.
+const OLDEST_OFFER: u8 = 8;
 /// The version in the head of a message as long as neither side knows what the other one speaks. All releases read it.
 pub const FIRST_FORMAT: u8 = 1;
 /// Largest body, before compression, in bytes. Senders keep theirs far below. Only a row that an earlier build has kept
@@ -132,6 +135,25 @@ impl Message for Probe {
 
     fn since(&self) -> u8 {
         self.format
+    }
+}
+
+/// True when a member with this lowest and highest format version is older than the previous release, and so is refused.
+pub(crate) fn is_old_release((lowest, highest): (u8, u8)) -> bool {
+    lowest < OLDEST_OFFER || highest < OLDEST_FORMAT
+}
+
+/// The first format version that has records and tombstones with this key. It matters only above [`OLDEST_FORMAT`].
+pub fn record_since(key: &RecordKey) -> u8 {
+    match key {
+        // No wildcard: a new kind must name its version.
+        RecordKey::Namespace(_)
+        | RecordKey::Service(_)
+        | RecordKey::Cluster(..)
+        | RecordKey::Quarantine(..)
+        | RecordKey::Health(..)
+        | RecordKey::ListGuard(_)
+        | RecordKey::Switch(_) => FIRST_FORMAT,
     }
 }
 

@@ -383,8 +383,9 @@ fn a_starting_member_that_falls_out_of_a_log_is_told_everything_anew() {
 #[test]
 fn only_members_since_the_previous_release_may_link_and_probe() {
     let engine = Linked::new().engine;
-    for newest in [OLDEST_FORMAT - 1, OLDEST_FORMAT] {
-        let (member, formats) = (AWAY.to_owned(), (1, newest));
+    // What 0.7.0, 0.8.0 and 0.9.0 offer.
+    for (formats, is_refused) in [((1, 7), true), ((1, 8), true), ((8, 8), false)] {
+        let member = AWAY.to_owned();
         let probe = Probe {
             member: member.clone(),
             formats,
@@ -395,7 +396,7 @@ fn only_members_since_the_previous_release_may_link_and_probe() {
             formats,
             ..engine.hello()
         };
-        let refusal = (newest < OLDEST_FORMAT).then_some(LinkRefusal::Format {
+        let refusal = is_refused.then_some(LinkRefusal::Format {
             theirs: formats,
             ours: (OLDEST_FORMAT, FORMAT),
         });

@@ -3,6 +3,7 @@
 use rollcall_core::model::limits::InstanceFault;
 use rollcall_core::registry::{Kind, Refusal};
 use rollcall_core::{AboveLimit, ServiceKey, Violation};
+use smol_str::SmolStr;
 
 use crate::operators::status::ServerStatus;
 use crate::rights::identity::Denial;
@@ -156,6 +157,9 @@ pub enum NodeError {
     /// The replicated store has not accepted a write. The text comes from the store.
     #[error("{0}")]
     NotStored(String),
+    /// These members may not be able to read a new kind of operator data.
+    #[error("this needs a newer version at {}, or this node has not heard from there yet; finish the upgrade", .0.join(", "))]
+    OlderMembers(Vec<SmolStr>),
     /// The page size is negative.
     #[error("fromIndex(0) > toIndex({0})")]
     Page(i64),

@@ -242,8 +242,6 @@ impl Peers {
 
     /// Lets `answer` answer the questions of members, by their name and their argument. It returns `None` for a question that it
     /// does not know. It runs with priority, so it must leave all but small answers to the workers.
-    ///
-    /// For a request of [`Peers::ask_by_path`], the name is the path, and the argument is the query.
     pub fn answer_questions_with(
         &self,
         answer: impl Fn(&str, &str) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync + 'static,
@@ -257,21 +255,8 @@ impl Peers {
     /// [`Unanswered`].
     #[inline(never)]
     pub fn ask<'a>(&'a self, to: &'a str, query: &'a str) -> BoxFuture<'a, Result<Bytes, Unanswered>> {
-        self.ask_by_path(to, format!("GET {}?{query}", questions::TYPED))
-    }
-
-    /// Does the same for a question that 0.8.0 knows by a path of its own. `request` is `METHOD path?query`.
-    ///
-    /// # Errors
-    /// [`Unanswered`].
-    #[inline(never)]
-    pub fn ask_by_path<'a>(
-        &'a self,
-        to: &'a str,
-        request: String,
-    ) -> BoxFuture<'a, Result<Bytes, Unanswered>> {
         Box::pin(async move {
-            let answer = questions::ask(&self.0, to, &request).await;
+            let answer = questions::ask(&self.0, to, query).await;
             answer.map_err(|error| match error {
                 // A failed proof gets 404 too. A wrong clock or secret also fails the probes.
                 RequestError::Status(StatusCode::NOT_FOUND) if self.probe_failure(to).is_none() => {

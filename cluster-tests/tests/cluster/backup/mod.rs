@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `copies.rs` | that a drill and a staging cluster reach nothing of production |
 //! | `credentials.rs` | that applications log in as before, and that a merge revives no revoked right |
-//! | `previous_release.rs` | the command line of 0.8.0 at a node of today, and the reverse |
+//! | `previous_release.rs` | the command line of the previous release at a node of today, and the reverse |
 //! | `recipes.rs` | the commands in the documents, and what both commands say about what is left out |
 //! | `saved_files.rs` | backups as editors, shells and pipes pass them on |
 //! | `round_trip.rs` | that any accepted data come back the same |

@@ -1,4 +1,4 @@
-//! The command line of 0.8.0 at a node of today, and the reverse.
+//! The command line of the previous release at a node of today, and the reverse.
 
 use std::path::Path;
 
@@ -44,31 +44,17 @@ async fn node_of(program: &Path) -> Cluster {
 async fn each_command_line_saves_and_restores_at_a_node_of_the_other_release() -> Result<()> {
     let (old, new) = (earlier_release::program()?, binary::rollcall());
     let clusters = tokio::join!(node_of(new), node_of(new), node_of(&old));
-    let [source, of_today, of_0_8] = [&clusters.0, &clusters.1, &clusters.2].map(|it| it.node(0));
+    let [source, of_today, former] = [&clusters.0, &clusters.1, &clusters.2].map(|it| it.node(0));
     source.operator().add_user("app", &[("public:*:*", "r")]).await?;
     shows(new, source, "webhooks add chat http://127.0.0.1:1/", "").await?;
     let restore = |file| format!("restore {}", source.dir().join(file).display());
 
-    shows(&old, source, "backup --with-hashes by-old", "saved").await?;
-    shows(&old, of_today, &restore("by-old"), "restored").await?;
-    of_today.http().token_of("app").await?;
-    shows(new, of_today, "status --json", "webhooksHeld").await?;
-    let (is_done, printed) = run(&old, source, "restore --merge by-old").await?;
-    ensure!(!is_done && printed.contains("revoked rights"), "{printed}");
-
-    shows(new, source, "backup by-new", "saved").await?;
-    let line = restore("by-new");
-    let (is_done, printed) = run(new, of_0_8, &line).await?;
-    let texts = [
-        "left out: signing keys",
-        "webhooks left off: chat",
-        "password of: app",
-    ];
-    ensure!(
-        is_done && texts.iter().all(|text| printed.contains(text)),
-        "{printed}"
-    );
-    of_0_8.http().token_of("app").await?;
-    shows(new, of_0_8, "backup saved", "left out: signing keys").await?;
-    shows(new, of_0_8, "restore --merge saved", "left alone: accounts").await
+    for (program, file, target) in [(&*old, "by-old", of_today), (new, "by-new", former)] {
+        shows(program, source, &format!("backup {file}"), "saved").await?;
+        shows(program, target, &restore(file), "webhooks left off: chat").await?;
+        target.http().token_of("app").await?;
+        shows(program, target, "backup saved", "saved").await?;
+        shows(program, target, "restore --merge saved", "left alone: accounts").await?;
+    }
+    Ok(())
 }

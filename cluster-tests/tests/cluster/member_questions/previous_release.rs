@@ -1,4 +1,4 @@
-//! A member of the previous release asks by paths below `/rollcall`, and answers there.
+//! Questions between a member of the previous release and one of today.
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;

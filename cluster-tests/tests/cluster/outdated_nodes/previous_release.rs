@@ -1,4 +1,4 @@
-//! Members of 0.8.0 tell no position, and know no marks.
+//! Positions and marks beside members of the previous release.
 
 use anyhow::{Result, ensure};
 use cluster_tests::Cluster;
@@ -17,9 +17,10 @@ async fn restarts_beside_members_of_the_previous_release_refuse_nothing() -> Res
     }
     cluster.ready().await;
     restarts_and_elections_refuse_nothing(&cluster, restart_gracefully).await?;
-    // The mark stays at this node, and the others go on.
     ensure!(!is_told(&cluster.node(0).http(), "lost", "last copy").await?);
-    answers(cluster.node(0), "lost", 503).await;
+    for node in cluster.nodes() {
+        answers(node, "lost", 503).await;
+    }
     cluster_tests::replicas::found_equal(&cluster).await;
     Ok(())
 }

@@ -13,9 +13,9 @@ use crate::released::stored_data::{expect, unpacked};
 use crate::released::{WITH_LEVEL_11, recorded, since};
 
 /// Proposals expire, so the node runs this many seconds after the recording.
-const A_MINUTE: i64 = 60;
+pub(super) const A_MINUTE: i64 = 60;
 
-async fn send(http: &Http, method: Method, path: &str, body: Value) -> Result<Value> {
+pub(super) async fn send(http: &Http, method: Method, path: &str, body: Value) -> Result<Value> {
     let request = http.request(method, &format!("/rollcall/v1/{path}"));
     http.send(request.json(&body)).await?.json()
 }

@@ -5,6 +5,7 @@
 mod bridged_data;
 mod guarded_data;
 mod level_11;
+mod level_12;
 mod level_7;
 mod level_8;
 mod native_api;
@@ -41,7 +42,9 @@ const WITH_LEVEL_9: &str = "05d504f";
 const WITH_LEVEL_10: &str = "c73b2d3";
 /// 0.8.0, the first release with prompts, skills, further entries of a batch, passed overrides and the bridge's copy.
 const WITH_LEVEL_11: &str = "266a281";
-const RELEASES: [&str; 14] = [
+/// 0.9.0, the first release with change sets, missing names, signed-out sessions, and backups of version 3.
+const WITH_LEVEL_12: &str = "121cf9a";
+const RELEASES: [&str; 15] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -56,6 +59,7 @@ const RELEASES: [&str; 14] = [
     WITH_LEVEL_9,
     WITH_LEVEL_10,
     WITH_LEVEL_11,
+    WITH_LEVEL_12,
 ];
 /// Only this release keeps its `surface.txt` and its `openapi.json`.
 const NEWEST: &str = RELEASES[RELEASES.len() - 1];

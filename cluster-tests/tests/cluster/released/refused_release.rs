@@ -1,4 +1,4 @@
-//! A member of 0.7.0 is refused, and loses nothing by that. `CLUSTER_TESTS_REFUSED_PROGRAM` names its program.
+//! A member of 0.8.0 is refused, and loses nothing by that. `CLUSTER_TESTS_REFUSED_PROGRAM` names its program.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,11 +8,13 @@ use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::command_line::rollcall_with;
 use cluster_tests::users::TOKEN_FILE;
-use cluster_tests::{Cluster, Node, binary, eventually, replicas, skills};
+use cluster_tests::{Cluster, Node, binary, eventually, replicas};
+use reqwest::Method;
+use serde_json::json;
 
 use crate::store::store_folder;
 
-/// Three nodes of 0.7.0 with one configuration, and their program.
+/// Three nodes of 0.8.0 with one configuration, and their program.
 async fn old_cluster() -> Result<(Cluster, PathBuf)> {
     const VARIABLE: &str = "CLUSTER_TESTS_REFUSED_PROGRAM";
     let program = fs::canonicalize(std::env::var(VARIABLE).context(VARIABLE)?)?;
@@ -28,7 +30,7 @@ async fn old_cluster() -> Result<(Cluster, PathBuf)> {
 
 fn refusal_of(old: &Node) -> String {
     format!(
-        "{} runs a release before 0.8.0. Upgrade all nodes to 0.8.0 first, or stop all nodes and start them with this release",
+        "{} runs a release before 0.9.0. Upgrade all nodes to 0.9.0 first, or stop all nodes and start them with this release",
         old.address()
     )
 }
@@ -114,8 +116,13 @@ async fn a_forgotten_node_is_named_and_gets_no_write_until_it_is_upgraded() -> R
     new.replace_program(binary::rollcall(), 6 * SOON).await;
     new.ready().await;
     new.http().eventually_publish("G", "later", "new").await;
-    // 0.7.0 would stop at this command.
-    skills::release(&new.http(), "new", b"data").await?;
+    // 0.8.0 would stop at this command.
+    let items = ["a", "b"].map(|name| json!({"name": name, "baseVersion": "0", "content": "1"}));
+    let set = new.http().request(Method::POST, "/rollcall/v1/changes");
+    new.http()
+        .send(set.json(&json!({"items": items})))
+        .await?
+        .json()?;
     eventually("the old node is unready", 6 * SOON, || async {
         old.check()?;
         ensure!(!old.http().is_ready().await?, "it is ready");

@@ -24,7 +24,6 @@ async fn all_members_work_together(cluster: &Cluster, step: usize) -> Result<()>
         client.deregister(&service, &connected).await?;
         cluster.eventually_listed(&service, &["10.0.0.1:80"]).await;
         http.eventually_publish("G", &data_id, "content").await;
-        // Skills need the highest store level of the previous release.
         skills::release(&http, &data_id, b"data").await?;
         // Each release adds to the manifest that the other has written.
         skills::release(&http, "shared", data_id.as_bytes()).await?;

@@ -1,4 +1,4 @@
-//! A cluster that `record/three_nodes.py` has stopped opens whole at each node. This is how clusters before 0.8.0 are upgraded.
+//! A cluster that `record/three_nodes.py` has stopped opens whole at each node. This is how clusters before 0.9.0 are upgraded.
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;

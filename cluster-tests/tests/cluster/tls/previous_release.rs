@@ -1,4 +1,4 @@
-//! Members with a secret beside those of the previous release, which have no TLS by default.
+//! Members with a secret beside those of the previous release.
 
 use anyhow::Result;
 use cluster_tests::cluster::SOON;
@@ -9,7 +9,7 @@ use crate::tls::members::{held_back, start, works_together};
 
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
-async fn one_rolling_upgrade_encrypts_all_and_the_way_back_stays_open() -> Result<()> {
+async fn members_of_both_releases_encrypt_their_traffic() -> Result<()> {
     let (previous, cluster) = (earlier_release::program()?, held_back(3));
     for node in cluster.nodes() {
         node.use_program(&previous);
@@ -20,10 +20,10 @@ async fn one_rolling_upgrade_encrypts_all_and_the_way_back_stays_open() -> Resul
         for node in cluster.nodes() {
             node.replace_program(program, SOON).await;
             works_together(&cluster).await?;
+            has_no_clear_text(&cluster).await;
         }
         anyhow::Ok(())
     };
     roll(binary::rollcall()).await?;
-    has_no_clear_text(&cluster).await;
     roll(&previous).await
 }

@@ -43,7 +43,7 @@ async fn make_quiet_changes(node: &Node) -> Result<()> {
         node.http().eventually_publish("G", name, text).await;
     }
     shell_at(node)?
-        .ok_in_upgrade("rollcall config remove -g G gone")
+        .ok("rollcall config remove -g G gone")
         .await
         .map(drop)
 }

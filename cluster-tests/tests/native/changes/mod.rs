@@ -2,8 +2,6 @@
 
 mod carry;
 mod listeners;
-#[cfg(feature = "all")]
-mod previous_release;
 #[cfg(feature = "extended")]
 mod random;
 mod together;
@@ -40,8 +38,6 @@ struct Space<'a> {
     node: &'a Node,
     id: String,
     admin: Api,
-    /// The last parameter of each read. The previous release lacks `consistency`.
-    reads: &'static str,
 }
 
 /// A user, over the API and in a shell.
@@ -63,7 +59,6 @@ impl<'a> Space<'a> {
             node,
             id: id.into(),
             admin: Api::of(node),
-            reads: "&consistency=linearizable",
         }
     }
 
@@ -121,7 +116,7 @@ impl<'a> Space<'a> {
 
     /// The configuration; null if there is none.
     async fn read(&self, name: &str) -> Result<Value> {
-        let path = self.path(&format!("configuration?name={name}{}", self.reads));
+        let path = self.path(&format!("configuration?name={name}&consistency=linearizable"));
         let reply = self.admin.call(Method::GET, &path, None).await?;
         match reply.status {
             404 => Ok(Value::Null),

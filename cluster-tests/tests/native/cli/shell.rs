@@ -95,17 +95,6 @@ impl Shell {
         self.run(line).await?.ok().with_context(|| line.to_owned())
     }
 
-    /// As [`Shell::ok`], at a node that may run the previous release. True when the command has said that it cannot read linearizably there.
-    pub(crate) async fn ok_in_upgrade(&self, line: &str) -> Result<bool> {
-        let printed = self.run(line).await?;
-        let has_note = !printed.error.is_empty();
-        let checked = match has_note {
-            true => printed.noted("runs 0.8.0, so it may not have the latest changes yet"),
-            false => printed.ok(),
-        };
-        checked.map(|_| has_note).with_context(|| line.to_owned())
-    }
-
     pub(crate) async fn json(&self, line: &str) -> Result<Value> {
         Ok(serde_json::from_str(&self.ok(&format!("{line} --json")).await?)?)
     }

@@ -66,7 +66,7 @@ export const siteMessages = defineMessages({
       noUsableInstance: (clusters: string) => `The other site has no usable instance in cluster ${clusters}`,
     },
     olderReaders: (addresses: string) =>
-      `The readers at ${addresses} have 0.6.0, or a proxy drops their Rollcall-* headers. Their callers will not move.`,
+      `A proxy drops the Rollcall-* headers of the readers at ${addresses}. Their callers will not move.`,
   },
   zh: {
     map: '站点读取关系',
@@ -128,6 +128,6 @@ export const siteMessages = defineMessages({
       noUsableInstance: (clusters) => `另一站点在集群 ${clusters} 中没有可用实例`,
     },
     olderReaders: (addresses) =>
-      `${addresses} 上的读取方版本为 0.6.0，或其 Rollcall-* 请求头被代理丢弃，其调用方不会转移。`,
+      `${addresses} 上的读取方的 Rollcall-* 请求头被代理丢弃，其调用方不会转移。`,
   },
 });

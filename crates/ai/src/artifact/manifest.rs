@@ -22,7 +22,7 @@ pub struct Manifest {
     pub tags: String,
     /// True for a skill that is offline as a whole.
     pub disabled: bool,
-    /// Unused. Members of 0.8.0 cannot read a manifest without it.
+    /// Unused. Members of 0.9.0 cannot read a manifest without it.
     public: bool,
     /// In the order of their creation. Only the last can be a draft, so that is also the order of their publication.
     pub versions: Vec<Version>,

@@ -2,18 +2,15 @@
 
 #[cfg(test)]
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 use crate::{Name, Time};
 
 /// Something that needs attention.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[cfg_attr(test, derive(JsonSchema), schemars(rename = "Problem"))]
-#[serde(remote = "Self")] // The derived code becomes inherent functions, which the impls below call.
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct Problem {
     /// What is wrong. Unlike a `kind`, a code has only one meaning.
-    #[serde(default = "ProblemCode::unknown")]
-    #[cfg_attr(test, schemars(!default))]
     pub code: ProblemCode,
     /// The code, or for a few codes the nearest kind.
     pub kind: ProblemKind,
@@ -67,26 +64,6 @@ impl Problem {
     }
 }
 
-impl Serialize for Problem {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        Problem::serialize(self, to)
-    }
-}
-
-/// A member of 0.8.0 reports problems without a code, and a later release may send one that is unknown here.
-impl<'de> Deserialize<'de> for Problem {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let mut problem = Problem::deserialize(from)?;
-        if problem.code == ProblemCode::unknown() {
-            problem.code = match problem.kind {
-                ProblemKind::PeerPortOpen if problem.message.is_some() => ProblemCode::ClusterSecretWellKnown,
-                kind => kind.into(),
-            };
-        }
-        Ok(problem)
-    }
-}
-
 /// The name of a problem or a note. Most are named as their kind. Later versions add names.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
@@ -107,10 +84,6 @@ pub enum ProblemCode {
 }
 
 impl ProblemCode {
-    fn unknown() -> Self {
-        ProblemKind::Other.into()
-    }
-
     fn kind(self) -> ProblemKind {
         match self {
             ProblemCode::NamespaceDrained => ProblemKind::ReadBySites,

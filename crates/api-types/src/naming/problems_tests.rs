@@ -94,23 +94,20 @@ fn each_alert_has_a_problem_a_note_or_a_reason() {
 }
 
 #[test]
-fn the_problems_of_the_release_before_and_of_later_ones_get_a_code() {
-    for (sent, code) in [
-        (json!({"kind": "peerPortOpen"}), "peerPortOpen"),
-        (
-            json!({"kind": "peerPortOpen", "message": "m"}),
-            "clusterSecretWellKnown",
-        ),
+fn a_problem_with_a_code_of_a_later_release_keeps_its_kind() {
+    for (sent, code, kind) in [
         (
             json!({"kind": "readBySites", "code": "namespaceDrained"}),
-            "namespaceDrained",
+            ProblemCode::NamespaceDrained,
+            ProblemKind::ReadBySites,
         ),
-        (json!({"kind": "store", "code": "ofTomorrow"}), "store"),
+        (
+            json!({"kind": "store", "code": "ofTomorrow"}),
+            ProblemKind::Other.into(),
+            ProblemKind::Store,
+        ),
     ] {
-        let written = json!(serde_json::from_value::<Problem>(sent.clone()).unwrap());
-        assert_eq!(
-            [&written["code"], &written["kind"]],
-            [&json!(code), &sent["kind"]]
-        );
+        let read: Problem = serde_json::from_value(sent).unwrap();
+        assert_eq!((read.code, read.kind), (code, kind));
     }
 }

@@ -264,6 +264,7 @@ impl From<NodeError> for Failure {
             | NodeError::Full
             | NodeError::OverLimit(_)
             | NodeError::Outdated { .. }
+            | NodeError::OlderMembers(_)
             | NodeError::NotStored(_) => ErrorCode::Unavailable,
             NodeError::UnknownConnection | NodeError::NotNaming(_) => ErrorCode::Internal,
         };

@@ -323,7 +323,7 @@ impl From<&NodeError> for HttpFailure {
                 ..Self::page(status_of(*denial), text)
             },
             NodeError::NoOperator(_) => Self::text(StatusCode::FORBIDDEN, text).with(Code::DENIED),
-            NodeError::NotStored(_) => Self::caused(text),
+            NodeError::NotStored(_) | NodeError::OlderMembers(_) => Self::caused(text),
             NodeError::UnknownConnection | NodeError::NotNaming(_) => {
                 Self::text(StatusCode::INTERNAL_SERVER_ERROR, text)
             }
@@ -400,9 +400,10 @@ impl From<&NodeError> for GrpcFailure {
             },
             NodeError::NoOperator(_) => Self::error(403, 403, text),
             // `Limited` happens only over HTTP.
-            NodeError::NotStored(_) | NodeError::Page(_) | NodeError::Limited(_) => {
-                Self::error(500, 500, text)
-            }
+            NodeError::NotStored(_)
+            | NodeError::OlderMembers(_)
+            | NodeError::Page(_)
+            | NodeError::Limited(_) => Self::error(500, 500, text),
         }
     }
 }

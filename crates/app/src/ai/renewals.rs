@@ -32,7 +32,7 @@ pub async fn resolve(
     client_id: Option<&str>,
 ) -> Result<EndpointCall, AiError> {
     let row = sent.row_key();
-    // An endpoint without any metadata is of a client without an id, or a member of 0.8.0 has registered it.
+    // An endpoint without any metadata is of a client without an id.
     let is_of = |service: &ServiceKey, client_id: Option<&str>| {
         beating(app, service, &row).is_some_and(|known| match client_id {
             Some(id) => has_client(&known.metadata, id),

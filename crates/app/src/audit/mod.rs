@@ -32,7 +32,6 @@ pub use self::audited_change::{ChangeFailure, run_change};
 pub use self::search::EntryPosition;
 pub use self::state::Target;
 pub use rollcall_users::audit_entry::{Changed, Entry, Verdict, short};
-pub(crate) use search::is_in;
 
 /// Largest number of entries that wait for the thread.
 const QUEUE: usize = 1_024;

@@ -123,7 +123,7 @@ fn matches(query: &AuditQuery, entry: &AuditEntry) -> bool {
 }
 
 /// True when the subject of an entry is this namespace, or a resource in it or in all namespaces.
-pub(crate) fn is_in(namespace: Option<&str>, entry: &AuditEntry) -> bool {
+fn is_in(namespace: Option<&str>, entry: &AuditEntry) -> bool {
     namespace.map(namespace_of).is_none_or(|id| {
         let own = entry.subject.split_once(':').map(|(own, _)| own);
         own == Some(id) || own == Some("*") || entry.subject == Subject::Namespace(id).to_string()

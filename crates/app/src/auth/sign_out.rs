@@ -1,7 +1,6 @@
 //! Ends one session at all members, without a quorum.
 //!
-//! The node that is asked tells the others at once, and each member keeps asking for what it has missed. Members of 0.8.0 know
-//! neither question, and accept the session until they are upgraded.
+//! The node that is asked tells the others at once, and each member keeps asking for what it has missed.
 
 use std::time::Duration;
 

@@ -7,7 +7,6 @@
 use std::sync::Arc;
 
 use rollcall_api_types::ApiError;
-use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::{Command, Key, Machine, Row, Secret, User};
 use rollcall_core::Millis;
 use rollcall_transfer::backup::item::Known;
@@ -73,15 +72,11 @@ impl<'a> CredentialRestore<'a> {
 
     /// Writes an account or a permission.
     pub(super) async fn write(&self, item: &UserItem) -> Result<(), UserError> {
-        let users = self.app.users();
-        if let Some(user) = self.reinstated(item) {
-            match users.write(Command::Reinstate(user)).await {
-                // The user then keeps its present times.
-                Err(UserError::Store(StoreError::OlderMembers(_))) => {}
-                written => return written.map(drop),
-            }
-        }
-        users.write(Command::Restore(self.row(item))).await.map(drop)
+        let command = match self.reinstated(item) {
+            Some(user) => Command::Reinstate(user),
+            None => Command::Restore(self.row(item)),
+        };
+        self.app.users().write(command).await.map(drop)
     }
 
     /// Adds saved keys behind those of the cluster, whose tokens stay valid.
@@ -124,7 +119,7 @@ impl<'a> CredentialRestore<'a> {
     pub(super) fn report(&self, items: &[Known]) -> RestoreReport {
         let mut report = RestoreReport {
             keeps_times: self.keeps_times,
-            shares_credentials: Some(self.shares_credentials),
+            shares_credentials: self.shares_credentials,
             ..RestoreReport::default()
         };
         for item in items {

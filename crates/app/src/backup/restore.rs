@@ -44,7 +44,7 @@ pub enum RestoreError {
     /// The lines have credentials, the cluster has its own, and the caller has not asked to replace them.
     #[error(
         "the cluster has accounts already, and those of a backup may bring back revoked rights. Leave out the lines of accounts, \
-         permissions, signing keys and sites, as `rollcall restore --merge` does from 0.9.0 on, or send withCredentials=true"
+         permissions, signing keys and sites, as `rollcall restore --merge` does, or send withCredentials=true"
     )]
     HasCredentials,
     /// An instance or a setting is refused.

@@ -12,7 +12,7 @@ use rollcall_outbound::compare_members::{self, Comparison, DigestSource, PATIENC
 
 use crate::application::Application;
 use crate::cluster::store_digests::store_digests;
-use crate::request::member_questions::{Question, answer_of, path_request};
+use crate::request::member_questions::{Question, answer_of};
 use crate::request::sender::Sender;
 
 impl Question for DigestsQuery {
@@ -21,10 +21,6 @@ impl Question for DigestsQuery {
 
     async fn answer(self, app: &Application, _: Scope) -> DigestLevel {
         digests(app, self).await
-    }
-
-    fn request_of_0_8(&self) -> Option<String> {
-        path_request("GET /rollcall/digests?", self)
     }
 }
 
@@ -92,18 +88,4 @@ pub async fn compare(app: &Application) -> Result<Comparison, NodeError> {
     let members = node.reports.members(app.executor().now()).into_iter();
     let members: Vec<String> = members.map(|member| member.address.into()).collect();
     Ok(compare_members::compare(&members, PATIENCE, |_| Ok(app.clone())).await)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_question_for_a_bucket_has_the_query_of_0_8() {
-        let query: DigestsQuery = serde_urlencoded::from_str("origin=00000000000000ff&bucket=255").unwrap();
-        assert_eq!(
-            query.request_of_0_8().unwrap(),
-            "GET /rollcall/digests?origin=00000000000000ff&bucket=255&withStore=false"
-        );
-    }
 }

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::audit::{self, EntryPosition};
-use crate::request::member_questions::{self, Answers, Question, path_request};
+use crate::audit::EntryPosition;
+use crate::request::member_questions::{self, Answers, Question};
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 
@@ -58,7 +58,6 @@ pub async fn page(
     }
     let (before, limit) = (query.paging.after()?, query.paging.limit);
     query.paging.cursor = None;
-    let namespace = query.namespace.clone();
     let Answers { answers, mut missing } =
         member_questions::ask_all(app, sender, Entries(query, before)).await;
     if let Some((_, Err(error))) = answers
@@ -78,10 +77,7 @@ pub async fn page(
         }
     }
     all.cold_sort_by_key(|(place, _)| Reverse(*place));
-    let mut page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
-    // Members of 0.8.0 do not know this filter.
-    page.items
-        .retain(|entry| audit::is_in(namespace.as_deref(), entry));
+    let page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
     Ok(Page { missing, ..page })
 }
 
@@ -149,9 +145,5 @@ impl Question for LastEntries {
 
     async fn answer(self, app: &Application, _: Scope) -> Option<Found> {
         self.here(app).await.ok()
-    }
-
-    fn request_of_0_8(&self) -> Option<String> {
-        path_request("GET /rollcall/audit?aggregation=false&", self)
     }
 }

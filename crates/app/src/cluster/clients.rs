@@ -8,7 +8,7 @@ use smol_str::SmolStr;
 
 use crate::application::Application;
 use crate::cluster::nodes;
-use crate::request::member_questions::{self, Question, path_request};
+use crate::request::member_questions::{self, Question};
 use crate::request::sender::Sender;
 
 /// The share by which a member may have more clients than the mean, unless an operator names another.
@@ -55,10 +55,6 @@ impl Question for EvenOutBy {
         app.executor()
             .with_node(|node, turn| node.moves.even_out(self.loader_factor, turn));
         true
-    }
-
-    fn request_of_0_8(&self) -> Option<String> {
-        path_request("POST /rollcall/evenOut?", self)
     }
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::request::member_questions::{Question, ask_others, path_request};
+use crate::request::member_questions::{Question, ask_others};
 use crate::request::sender::Sender;
 
 /// Asks a member for the listeners at an address, or else for those of a configuration.
@@ -95,9 +95,5 @@ impl Question for ListenedContents {
 
     async fn answer(self, app: &Application, _: Scope) -> Self::Answer {
         self.here(app)
-    }
-
-    fn request_of_0_8(&self) -> Option<String> {
-        path_request("GET /rollcall/configurationListeners?", self)
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::request::member_questions::{Question, ask_others, path_request};
+use crate::request::member_questions::{Question, ask_others};
 use crate::request::sender::Sender;
 
 /// Asks a member for the subscribers of all services whose group and name contain those of one service, as Nacos 2.5.1 does.
@@ -104,9 +104,5 @@ impl Question for SimilarSubscribers {
 
     async fn answer(self, app: &Application, _: Scope) -> Self::Answer {
         self.here(app)
-    }
-
-    fn request_of_0_8(&self) -> Option<String> {
-        path_request("GET /rollcall/subscribers?", self)
     }
 }

@@ -24,7 +24,7 @@ use crate::application::Application;
 const FIRST_DAY: Duration = Duration::from_secs(24 * 3600);
 /// A history of this size keeps the removals of a day: those with the most entries give way first.
 const AMPLE_HISTORY: u64 = 256 << 20;
-/// Pause after a write has failed, as it does without a quorum and beside members of earlier releases.
+/// Pause after a write has failed, as it does without a quorum.
 const SAVE_BACKOFF: Duration = Duration::from_secs(1);
 
 impl Configurations {
@@ -162,8 +162,7 @@ pub(crate) fn save_marks(app: Application) -> BoxFuture<'static, ()> {
             let rows = marks.iter().map(|(key, mark)| (store_key(key), *mark));
             let command = rollcall_consensus::Command::from(Command::Mark(rows.collect()));
             // A refused write would count as a failed one of a client.
-            let is_possible =
-                app.store().check_level(command.level()).is_ok() && app.store().status().leader.is_some();
+            let is_possible = app.store().status().leader.is_some();
             let write = async {
                 let written = app.store().write(&command).await;
                 written.inspect_err(|error| debug!(%error, "cannot save the marks of names now"))

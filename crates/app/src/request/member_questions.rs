@@ -4,9 +4,6 @@
 //! account, so that counts and pages are right. To add a question, implement [`Question`] and add a line to
 //! `startup/member_answers.rs`. Releases ask each other: add only optional fields to a released question or answer, or give it a
 //! new name.
-//!
-//! 0.8.0 knows five questions only by a path below `/rollcall`, with the fields of the question as the query, and the bare answer as
-//! the body. [`Question::request_of_0_8`] and `answer_path` translate between the two forms, for the upgrade from that release.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,32 +41,12 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
 
     /// Answers with what `scope` may see at this member.
     fn answer(self, app: &Application, scope: Scope) -> impl Future<Output = Self::Answer> + Send;
-
-    /// The request, as `METHOD path?query`, for a member that does not know the name. Such a member answers without regard to rights.
-    fn request_of_0_8(&self) -> Option<String> {
-        None
-    }
 }
 
-/// `start`, such as `GET /rollcall/digests?`, with the fields of a question as the rest of the query.
-pub(crate) fn path_request(start: &str, question: &impl Question) -> Option<String> {
-    Some(start.to_owned() + &serde_urlencoded::to_string(question).ok()?)
-}
-
-/// A question as it is sent.
-struct Encoded {
-    query: String,
-    request_of_0_8: Option<String>,
-}
-
-impl Encoded {
-    fn new<Q: Question>(app: &Application, sender: &Sender, question: &Q) -> Self {
-        let json = serde_json::to_vec(&(OnBehalfOf::of(app, sender), question)).unwrap_or_default();
-        Encoded {
-            query: format!("{}={}", Q::NAME, URL_SAFE_NO_PAD.encode(json)),
-            request_of_0_8: question.request_of_0_8(),
-        }
-    }
+/// The query with which a question is sent.
+fn encode<Q: Question>(app: &Application, sender: &Sender, question: &Q) -> String {
+    let json = serde_json::to_vec(&(OnBehalfOf::of(app, sender), question)).unwrap_or_default();
+    format!("{}={}", Q::NAME, URL_SAFE_NO_PAD.encode(json))
 }
 
 /// What the members have said.
@@ -128,7 +105,7 @@ impl OnBehalfOf {
 
 /// Asks all members, this node too.
 pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
-    let encoded = Encoded::new(app, sender, &question);
+    let encoded = encode(app, sender, &question);
     let (own, mut all) = join(
         question.answer(app, sender.scope.clone()),
         send_to_others(app, &encoded),
@@ -141,7 +118,7 @@ pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: 
 
 /// Asks all other members.
 pub async fn ask_others<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
-    send_to_others(app, &Encoded::new(app, sender, &question)).await
+    send_to_others(app, &encode(app, sender, &question)).await
 }
 
 /// Asks the member with the advertised `address`, which may be this node.
@@ -167,7 +144,7 @@ pub(crate) async fn answer_of<Q: Question>(
 ) -> Result<Q::Answer, Unanswered> {
     match members(app).into_iter().find(|member| member.address == address) {
         Some(member) if member.is_self => Ok(question.answer(app, sender.scope.clone()).await),
-        Some(member) => decode(&send(app, &member, &Encoded::new(app, sender, &question)).await?),
+        Some(member) => decode(&send(app, &member, &encode(app, sender, &question)).await?),
         None => Err(failed("is no member")),
     }
 }
@@ -186,25 +163,14 @@ pub(crate) fn answer<Q: Question>(app: Application, argument: String) -> BoxFutu
     })
 }
 
-/// Answers the `query` with which a member of 0.8.0 asks the question `Q` at its path. That member has checked the rights.
-pub(crate) fn answer_path<Q: Question>(
-    app: Application,
-    query: String,
-) -> BoxFuture<'static, Option<Vec<u8>>> {
-    Box::pin(async move {
-        let question: Q = serde_urlencoded::from_str(&query).ok()?;
-        serde_json::to_vec(&question.answer(&app, Scope::Everything).await).ok()
-    })
-}
-
 fn members(app: &Application) -> Vec<MemberStatus> {
     let exec = app.executor();
     exec.node().reports.members(exec.now())
 }
 
-async fn send_to_others<A: DeserializeOwned>(app: &Application, question: &Encoded) -> Answers<A> {
+async fn send_to_others<A: DeserializeOwned>(app: &Application, query: &str) -> Answers<A> {
     let (mut answers, mut absent) = (Vec::new(), Vec::new());
-    for (address, sent) in bodies_of_others(app, question).await {
+    for (address, sent) in bodies_of_others(app, query).await {
         match sent.and_then(|body| decode(&body)) {
             Ok(answer) => answers.push((address, answer)),
             Err(error) => absent.push(missing(&address, &error)),
@@ -217,13 +183,10 @@ async fn send_to_others<A: DeserializeOwned>(app: &Application, question: &Encod
 }
 
 /// The responses of all other members, with their addresses. Not generic, so that it is not compiled for each question.
-async fn bodies_of_others(
-    app: &Application,
-    question: &Encoded,
-) -> Vec<(SmolStr, Result<Bytes, Unanswered>)> {
+async fn bodies_of_others(app: &Application, query: &str) -> Vec<(SmolStr, Result<Bytes, Unanswered>)> {
     let mut others = members(app);
     others.retain(|member| !member.is_self);
-    let results = join_all(others.iter().map(|member| send(app, member, question))).await;
+    let results = join_all(others.iter().map(|member| send(app, member, query))).await;
     others
         .into_iter()
         .map(|member| member.address)
@@ -231,25 +194,13 @@ async fn bodies_of_others(
         .collect()
 }
 
-async fn send(app: &Application, to: &MemberStatus, question: &Encoded) -> Result<Bytes, Unanswered> {
+async fn send(app: &Application, to: &MemberStatus, query: &str) -> Result<Bytes, Unanswered> {
     let wait = match to.state {
         MemberState::Down => WAIT_WHEN_DOWN,
         _ => RESPONSE_TIMEOUT,
     };
     let peers = app.peers().ok_or_else(|| failed("is no member"))?;
-    let asking = async {
-        match (
-            peers.ask(&to.address, &question.query).await,
-            &question.request_of_0_8,
-        ) {
-            (Err(Unanswered::NotKnown), Some(request)) => {
-                let bare = peers.ask_by_path(&to.address, request.clone()).await?;
-                Ok(Bytes::from([&b"["[..], &bare[..], &b"]"[..]].concat()))
-            }
-            (answer, _) => answer,
-        }
-    };
-    let answer = tokio::time::timeout(wait, asking).await;
+    let answer = tokio::time::timeout(wait, peers.ask(&to.address, query)).await;
     answer.map_err(|_| failed("operation timed out"))?
 }
 

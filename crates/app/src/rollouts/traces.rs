@@ -22,7 +22,8 @@ type Cursor = (u64, u64);
 pub(crate) struct TracesHere {
     rollout: u64,
     cursors: BTreeMap<SmolStr, Cursor>,
-    /// Always true. Members of 0.8.0 send no such traces without it.
+    /// Always true. Members of 0.9.0 cannot read the question without it.
+    #[serde(default)]
     wants_supposed_moves: bool,
 }
 

@@ -8,7 +8,7 @@ use crate::application::Application;
 use crate::cluster;
 use crate::events::history::EventSearch;
 use crate::naming;
-use crate::request::member_questions::{Question, answer, answer_path};
+use crate::request::member_questions::{Question, answer};
 use crate::startup::newer_members::StorePosition;
 use crate::status;
 use crate::why::refusals::RefusalsHere;
@@ -69,18 +69,6 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<cluster::process::Settings>(),
     question_row::<cluster::store::StoreView>(),
     question_row::<StorePosition>(),
-    // The paths by which members of 0.8.0 ask.
-    ("/rollcall/audit", answer_path::<cluster::audit_logs::LastEntries>),
-    (
-        "/rollcall/configurationListeners",
-        answer_path::<cluster::listeners::ListenedContents>,
-    ),
-    ("/rollcall/digests", answer_path::<DigestsQuery>),
-    ("/rollcall/evenOut", answer_path::<cluster::clients::EvenOutBy>),
-    (
-        "/rollcall/subscribers",
-        answer_path::<cluster::subscribers::SimilarSubscribers>,
-    ),
 ];
 
 /// The questions that do not wait behind clients: without their answers, `status` would blame the network.

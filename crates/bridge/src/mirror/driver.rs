@@ -41,7 +41,6 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<MirroredNa
         machine: Mutex::new(Machine::new(source.nacos.nodes().len(), seed.into())),
         source: Mutex::new(Arc::new(source)),
         names: Mutex::default(),
-        last_answer: Mutex::default(),
         reach: Mutex::default(),
         without_nacos: Mutex::default(),
         yields_exports: AtomicBool::new(false),
@@ -167,10 +166,7 @@ impl Driver<'_> {
     fn take(&mut self, link: LinkId, event: LinkEvent) {
         let (mirror, now) = (self.app.mirror(), self.app.executor().now().mono);
         match &event {
-            LinkEvent::Push(..) | LinkEvent::Response(_, Ok(Some(_))) => {
-                mirror.n_lists.add();
-                *self.running.last_answer.lock() = Some(now);
-            }
+            LinkEvent::Push(..) | LinkEvent::Response(_, Ok(Some(_))) => mirror.n_lists.add(),
             LinkEvent::Lost(reason)
             | LinkEvent::Response(_, Err(Failure::Refused(reason) | Failure::Unavailable(reason))) => {
                 mirror.n_failures.add();

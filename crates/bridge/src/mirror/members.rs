@@ -39,8 +39,6 @@ pub(crate) struct Report {
     pub(crate) is_complete: bool,
     /// The failure that holds it up.
     pub(crate) error: Option<String>,
-    /// Time since Nacos has last sent a list or names. Only members of 0.8.0 read it.
-    pub(crate) last_answer_ms: Option<u64>,
     /// True when it serves clients without a login.
     pub(crate) is_open: bool,
     /// True when its replica of the store lacks committed writes.
@@ -84,7 +82,6 @@ impl Question for MirrorReport {
             is_running: true,
             is_complete: has_names && totals.has_exported && totals.has_imported,
             error: totals.error,
-            last_answer_ms: running.last_answer.lock().map(|at| now.since(at).0),
             is_open: app.executor().node().rights().login() != Login::On,
             is_behind: app.store().status().behind,
             has_lost_nacos: running.reach.lock().has_lost(),

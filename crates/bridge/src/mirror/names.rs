@@ -31,9 +31,8 @@ pub(super) async fn poll(app: &Application, running: &Running) -> ! {
     };
     loop {
         let result = names.read(&running.source().nacos).await;
-        match result {
-            Ok(()) => *running.last_answer.lock() = Some(app.executor().now().mono),
-            Err(_) => app.mirror().n_failures.add(),
+        if result.is_err() {
+            app.mirror().n_failures.add();
         }
         *running.names.lock() = Some(result.map_err(|error| error.to_string()));
         tokio::time::sleep(POLL).await;

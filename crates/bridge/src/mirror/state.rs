@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
-use rollcall_core::{Count, MemberId, Metrics, Millis};
+use rollcall_core::{Count, MemberId, Metrics};
 use rollcall_migration::Nacos;
 use rollcall_mirror::{Machine, Totals};
 use rollcall_platform::metrics::Sources;
@@ -37,8 +37,6 @@ pub(super) struct Running {
     pub(super) source: Mutex<Arc<MirroredNacos>>,
     /// The result of the last poll for names; `None` before the first.
     pub(super) names: Mutex<Option<Result<(), String>>>,
-    /// When Nacos has last sent a list or names.
-    pub(super) last_answer: Mutex<Option<Millis>>,
     pub(super) reach: Mutex<ReachState>,
     /// The members that leave their services to others, because they have lost Nacos.
     pub(super) without_nacos: Mutex<BTreeSet<MemberId>>,

@@ -32,8 +32,6 @@ pub(crate) struct Refusal {
     pub status: Option<StatusCode>,
     /// The kind of the failure, if the native API has named it.
     pub code: Option<ErrorCode>,
-    /// The parameter or the field that it has named as wrong.
-    pub field: Option<String>,
     /// Why a write may have taken effect all the same.
     pub doubt: Option<Doubt>,
     /// What a repetition of the request may do.
@@ -88,7 +86,6 @@ impl Refusal {
             text: text.to_string(),
             status: None,
             code: None,
-            field: None,
             doubt: None,
             repetition: Repetition::Harmless,
         }
@@ -123,7 +120,6 @@ impl Refusal {
             doubt: is_in_doubt.then_some(Doubt::LastAttempt),
             repetition,
             code: error.as_ref().map(|error| error.code),
-            field: error.as_ref().and_then(|error| error.field.clone()),
             text: match (error, body.trim()) {
                 (Some(error), _) => error.message,
                 // A proxy sends whole pages.

@@ -1,12 +1,9 @@
 //! Keeps a command from deciding on the old replica of a node that is behind.
 
-use std::sync::Once;
-
 use reqwest::{RequestBuilder, Response};
 use rollcall_api_types::Consistency;
 
 use super::{Connection, Freshness, Refusal};
-use crate::output::note;
 
 impl Connection {
     /// For reads that must show each write that was acknowledged before. They fail unless a node can catch up with the leader.
@@ -30,18 +27,9 @@ impl Connection {
         &self,
         request: impl Fn() -> RequestBuilder,
     ) -> Result<Response, Refusal> {
-        static NOTED: Once = Once::new();
         if self.freshness != Freshness::Declared {
             let asking = || request().query(&[(Consistency::PARAMETER, Consistency::Linearizable)]);
             match self.send_patiently(&asking).await {
-                Err(refusal) if refusal.field.as_deref() == Some(Consistency::PARAMETER) => {
-                    NOTED.call_once(|| {
-                        let node = self.origin();
-                        note(format_args!(
-                            "{node} runs 0.8.0, so it may not have the latest changes yet"
-                        ));
-                    })
-                }
                 Err(refusal) if refusal.is_passing() && self.freshness == Freshness::LatestAvailable => {}
                 sent => return sent,
             }

@@ -20,7 +20,7 @@ use rollcall_transfer::backup::whole_file::is_end;
 pub(crate) use self::arguments::Restore;
 use self::backup_file::BackupFile;
 pub(crate) use self::error::RestoreError;
-use self::upload::{Credentials, Plan, Upload};
+use self::upload::{Plan, Upload};
 use crate::backup::RETRY;
 use crate::connection::Connection;
 
@@ -51,9 +51,9 @@ pub(crate) async fn run(
         reason: Box::new(reason),
         n_done: upload.n_sent,
         n_items: source.check.n_items(),
-        flags: match plan.credentials {
-            Credentials::None => "--merge",
-            Credentials::Accounts | Credentials::All => "--merge --with-credentials",
+        flags: match plan.has_credentials {
+            true => "--merge --with-credentials",
+            false => "--merge",
         },
     })?;
     let (n_items, name) = (upload.n_sent, Printable(&source.name));
@@ -82,14 +82,10 @@ fn about_credentials(source: &BackupFile, plan: Plan, upload: &Upload<'_>) -> St
         )
     });
     let mut report = lacking.unwrap_or_default();
-    report += match plan.credentials {
-        Credentials::None if guarded.n_credentials() > 0 => credentials::LEFT_ALONE,
-        Credentials::Accounts if guarded.n_credentials() > guarded.accounts.len() => {
-            "left out: signing keys and sites, which a node before 0.9.0 does not take\n"
-        }
-        _ => "",
-    };
-    let has_access = plan.credentials != Credentials::None && !guarded.accounts.is_empty();
+    if !plan.has_credentials && guarded.n_credentials() > 0 {
+        report += credentials::LEFT_ALONE;
+    }
+    let has_access = plan.has_credentials && !guarded.accounts.is_empty();
     report + &credentials::report(&upload.report, has_access)
 }
 

@@ -15,7 +15,7 @@ pub(super) enum Webhooks {
     /// The node disables them, and reports that until an administrator decides.
     Held,
     Enabled,
-    /// The node never sees them enabled, whatever its release.
+    /// The node never sees them enabled.
     Disabled,
 }
 

@@ -20,19 +20,10 @@ use crate::progress::Progress;
 /// Largest length of a request with several lines, in bytes. A longer line travels alone.
 const REQUEST: usize = 400 << 10;
 
-/// Which credentials of a backup are written.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Credentials {
-    All,
-    /// A node before 0.9.0 takes no signing keys and no sites.
-    Accounts,
-    None,
-}
-
 /// What a restore writes. The check decides that, because it sees the cluster before the first write.
 #[derive(Clone, Copy)]
 pub(super) struct Plan {
-    pub(super) credentials: Credentials,
+    pub(super) has_credentials: bool,
     pub(super) webhooks: Webhooks,
     keeps_times: bool,
 }
@@ -55,34 +46,19 @@ pub(super) async fn check(
     arguments: &Restore,
 ) -> Result<Plan, RestoreError> {
     let plan = Plan {
-        credentials: Credentials::Accounts,
+        has_credentials: true,
         webhooks: arguments.webhooks(),
         keeps_times: false,
     };
     let mut check = Upload::new(client, source, plan, true);
     check.send_data().await?;
     check.send_credentials().await?;
-    let is_older_node = check.n_sent > 0 && check.report.shares_credentials.is_none();
-    if !is_older_node {
-        let guarded = source.check.guarded();
-        check
-            .send_items(guarded.token_keys.iter().chain(&guarded.sites), None)
-            .await?;
-    }
     // Without `--merge` the cluster has no data, and accounts that the backup does not know were made for the restore.
-    let is_rebuilt =
-        check.report.shares_credentials != Some(true) && (check.report.keeps_times || !arguments.merge);
+    let is_rebuilt = !check.report.shares_credentials && (check.report.keeps_times || !arguments.merge);
     Ok(Plan {
-        credentials: match is_rebuilt || arguments.with_credentials {
-            true if is_older_node => Credentials::Accounts,
-            true => Credentials::All,
-            false => Credentials::None,
-        },
-        webhooks: match plan.webhooks {
-            Webhooks::Held if is_older_node => Webhooks::Disabled,
-            webhooks => webhooks,
-        },
-        keeps_times: check.report.keeps_times || (is_rebuilt && !is_older_node),
+        has_credentials: is_rebuilt || arguments.with_credentials,
+        keeps_times: check.report.keeps_times || is_rebuilt,
+        ..plan
     })
 }
 
@@ -115,20 +91,17 @@ impl<'a> Upload<'a> {
         self.send_items(&self.plan.webhooks.items(guarded), None).await
     }
 
-    /// Sends the credentials that the plan names.
+    /// Sends the credentials, if the plan has them.
     pub(super) async fn send_credentials(&mut self) -> Result<(), RestoreError> {
-        let guarded = self.source.check.guarded();
-        match self.plan.credentials {
-            Credentials::None => Ok(()),
-            Credentials::Accounts => self.send_items(&guarded.accounts, None).await,
-            Credentials::All => {
-                self.send_items(guarded.token_keys.iter().chain(&guarded.sites), None)
-                    .await?;
-                // From the keys, the node knows whose tokens stay valid.
-                self.send_items(&guarded.accounts, guarded.token_keys.as_ref())
-                    .await
-            }
+        if !self.plan.has_credentials {
+            return Ok(());
         }
+        let guarded = self.source.check.guarded();
+        self.send_items(guarded.token_keys.iter().chain(&guarded.sites), None)
+            .await?;
+        // From the keys, the node knows whose tokens stay valid.
+        self.send_items(&guarded.accounts, guarded.token_keys.as_ref())
+            .await
     }
 
     /// Each request begins with `head`.

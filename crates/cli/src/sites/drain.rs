@@ -56,7 +56,7 @@ pub(super) async fn run(
     for reader in &report.older_readers {
         let account = reader.account.as_ref().map(|name| format!(" ({name})"));
         note(format_args!(
-            "warning: the reader at {}{} has 0.6.0, or a proxy drops its Rollcall-* headers, so its callers will not move",
+            "warning: a proxy drops the Rollcall-* headers of the reader at {}{}, so its callers will not move",
             reader.address,
             account.unwrap_or_default()
         ));

@@ -19,5 +19,5 @@ mod support;
 // This module is never run. It stops compiling when a released item goes or changes its signature.
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "../../../../cluster-tests/tests/cluster/released/266a281/client.rs"]
-mod released_266a281;
+#[path = "../../../../cluster-tests/tests/cluster/released/121cf9a/client.rs"]
+mod released_121cf9a;

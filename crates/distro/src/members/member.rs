@@ -133,6 +133,11 @@ impl Member {
         self.format.is_some()
     }
 
+    /// True when it has said that it speaks this format version, and this member does too.
+    pub fn speaks(&self, format: u8) -> bool {
+        self.format.is_some_and(|newest| format <= newest)
+    }
+
     /// It has answered this member or another one, and does not count as dead.
     pub fn is_reachable(&self) -> bool {
         self.death.is_none() && self.said.is_some() && !self.disowns

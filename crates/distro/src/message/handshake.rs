@@ -3,6 +3,8 @@
 use bincode::{Decode, Encode};
 use rollcall_core::Millis;
 
+use crate::codec::is_old_release;
+
 /// Largest difference between the wall clocks of two members.
 const MAX_CLOCK_DIFFERENCE: Millis = Millis::secs(60);
 
@@ -30,7 +32,7 @@ impl LinkHello {
     /// [`LinkRefusal`] with both values when cluster, rule of ownership or format versions do not fit.
     pub fn check(&self, theirs: &LinkHello) -> Result<(), LinkRefusal> {
         check_names((&self.cluster, &self.mapper), (&theirs.cluster, &theirs.mapper))?;
-        if theirs.formats.1 < self.formats.0 || self.formats.1 < theirs.formats.0 {
+        if is_old_release(theirs.formats) || self.formats.1 < theirs.formats.0 {
             return Err(LinkRefusal::Format {
                 theirs: theirs.formats,
                 ours: self.formats,
@@ -223,7 +225,7 @@ mod tests {
         LinkHello {
             cluster: cluster.into(),
             mapper: "modulo".into(),
-            formats: (1, 1),
+            formats: (8, 8),
             member: "127.0.0.1:8848".into(),
             epoch: 7,
             boot: 9,
@@ -272,16 +274,16 @@ mod tests {
         };
         assert_eq!(ours.check(&mapper), Err(refusal));
         let newer = LinkHello {
-            formats: (2, 4),
+            formats: (9, 10),
             ..hello("a")
         };
         let refusal = LinkRefusal::Format {
-            theirs: (2, 4),
-            ours: (1, 1),
+            theirs: (9, 10),
+            ours: (8, 8),
         };
         assert_eq!(ours.check(&newer), Err(refusal));
         let wider = LinkHello {
-            formats: (0, 4),
+            formats: (8, 10),
             ..hello("a")
         };
         assert_eq!(ours.check(&wider), Ok(()));

@@ -6,7 +6,7 @@
 use bincode::{Decode, Encode};
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::codec::OLDEST_FORMAT;
+use crate::codec::is_old_release;
 
 /// A question or an answer.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -41,7 +41,7 @@ pub struct Probe {
 impl Probe {
     /// True when the sender is older than the previous release, and so is refused.
     pub fn is_of_old_release(&self) -> bool {
-        self.formats.1 < OLDEST_FORMAT
+        is_old_release(self.formats)
     }
 }
 

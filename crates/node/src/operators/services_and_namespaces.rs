@@ -10,6 +10,7 @@ use rollcall_core::registry::{
     ReceivedVia, Record, RecordKey, RowOp, ServiceSettings, WriteChecks,
 };
 use rollcall_core::{Instance, Limit, Millis, RowKey, ServiceKey};
+use rollcall_distro::codec::{OLDEST_FORMAT, record_since};
 use smol_str::SmolStr;
 
 use crate::context::NodeContext;
@@ -64,10 +65,12 @@ impl Records {
     /// Sets or removes one record. All settings of operators pass here.
     ///
     /// # Errors
-    /// [`NodeError::AboveLimit`] or [`NodeError::Param`] for a record that breaks a rule.
+    /// [`NodeError::AboveLimit`] or [`NodeError::Param`] for a record that breaks a rule, and [`NodeError::OlderMembers`].
     pub fn set(&self, key: &RecordKey, record: Option<Record>, turn: &mut Turn<'_>) -> Result<(), NodeError> {
-        if let Some(record) = &record {
-            self.check(key, record)?;
+        match &record {
+            Some(record) => self.check(key, record)?,
+            // A tombstone has the key too.
+            None => self.check_format(record_since(key))?,
         }
         self.context.registry.set_record(key, record, turn);
         Ok(())
@@ -98,8 +101,26 @@ impl Records {
     /// # Errors
     /// The errors of [`Records::set`].
     pub fn check(&self, key: &RecordKey, record: &Record) -> Result<(), NodeError> {
+        self.check_format(record_since(key))?;
         self.context.write_checks().check_record(key, record)?;
         self.check_room(key)
+    }
+
+    /// Checks that all members can read data of this format version. One that is down counts with what it has said last, and one that
+    /// this process has never heard counts as of the previous release.
+    ///
+    /// # Errors
+    /// [`NodeError::OlderMembers`].
+    pub fn check_format(&self, format: u8) -> Result<(), NodeError> {
+        if format <= OLDEST_FORMAT {
+            return Ok(());
+        }
+        let members = self.context.engine.members().into_iter();
+        let older = Vec::from_iter(members.filter(|it| !it.speaks(format)).map(|it| it.address));
+        match older.is_empty() {
+            true => Ok(()),
+            false => Err(NodeError::OlderMembers(older)),
+        }
     }
 
     /// Checks an override from a backup.
@@ -340,6 +361,20 @@ mod tests {
 
     use super::*;
     use crate::{Actions, Node, NodeConfig};
+
+    #[test]
+    fn data_of_a_new_format_wait_for_the_other_members_and_released_data_do_not() {
+        let check = |members: &[&str], format| {
+            let config = NodeConfig::new("10.0.0.1:8848", members, 1);
+            let node = Node::new(config, 7, Now::at(Millis(0), Millis(1_700_000_000_000)));
+            node.records.check_format(format)
+        };
+        let members = ["10.0.0.1:8848", "10.0.0.2:8848"];
+        assert_eq!(check(&members, OLDEST_FORMAT), Ok(()));
+        assert_eq!(check(&members[..1], OLDEST_FORMAT + 1), Ok(()));
+        let refusal = NodeError::OlderMembers(vec![members[1].into()]);
+        assert_eq!(check(&members, OLDEST_FORMAT + 1), Err(refusal));
+    }
 
     #[test]
     fn a_quarantine_lasts_its_time_also_when_another_member_has_a_faster_clock() {

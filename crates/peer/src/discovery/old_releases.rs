@@ -1,13 +1,12 @@
 //! Keeps a node from starting beside members that are older than the previous release.
 //!
 //! Suppose that a rolling upgrade skips a release. The first new node asks the others before it opens its store, and ends, so
-//! that an earlier release can run on its data again. But if a member of this release runs, the upgrade is over, and an old
-//! node must not keep others from restarting. That node is then only refused.
+//! that an earlier release can run on its data again. But if a member runs that works with this one, an old node
+//! must not keep others from restarting. That node is then only refused.
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use rollcall_consensus::OldRelease;
-use rollcall_distro::codec::OLDEST_FORMAT;
 use rollcall_distro::message::Probe;
 use smol_str::SmolStr;
 use tokio::time::timeout;
@@ -18,17 +17,16 @@ use crate::probe::exchange;
 /// Asks all other members. A silent one does not count.
 ///
 /// # Errors
-/// One of them runs an old release, and none this one.
+/// One of them runs an old release, and none a later one.
 pub(crate) async fn check(peering: &Peering) -> Result<(), OldRelease> {
     let members = peering.node.peers.all().into_iter();
     let mut answers: FuturesUnordered<_> = members.map(|(_, address)| ask(peering, address)).collect();
     let mut verdict = Ok(());
     while let Some(answer) = answers.next().await {
         match answer {
-            // The previous release still offers older formats.
-            Some(said) if said.formats.0 >= OLDEST_FORMAT => return Ok(()),
             Some(said) if said.is_of_old_release() => verdict = Err(OldRelease(said.member)),
-            _ => {}
+            Some(_) => return Ok(()),
+            None => {}
         }
     }
     verdict

@@ -102,7 +102,7 @@ impl PeerPort {
         let is_own_check = seal.is_some_and(|seal| seal.from == self.peering.own.member.0);
         let has_priority = matches!(
             request.uri().path(),
-            LINK | PROBE | transport::PATH | questions::TYPED
+            LINK | PROBE | transport::PATH | questions::PATH
         );
         let tasks = self.peering.priority.clone();
         Box::pin(async move {
@@ -159,7 +159,7 @@ impl App for PeerPort {
             }
             // These check the seal before they read the body.
             SINGLE_PATH | BATCH_PATH | transport::PATH => request.map(Body::new),
-            path if path.starts_with(questions::PATHS) => {
+            questions::PATH => {
                 let peering = self.peering.clone();
                 return self.guarded(remote, request, |request| async move {
                     questions::answer(&peering, request).await

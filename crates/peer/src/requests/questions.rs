@@ -17,11 +17,8 @@ use crate::handshake::seal_header;
 use crate::peering::Peering;
 use crate::protocol::MESSAGE_LIMIT;
 
-/// Begin of [`TYPED`], and of the paths by which members of 0.8.0 ask some questions.
-pub(crate) const PATHS: &str = "/rollcall/";
-
 /// Path of questions. The query is `name=argument`.
-pub(crate) const TYPED: &str = "/rollcall/question";
+pub(crate) const PATH: &str = "/rollcall/question";
 
 /// Header with the proof.
 const PROOF: &str = "x-rollcall-proof";
@@ -42,14 +39,11 @@ fn is_signed(peering: &Peering, proof: &[u8], request: &str) -> bool {
     })
 }
 
-/// Sends `METHOD path?query` to the member with the advertised address `to`. The caller sets the time limit.
-pub(crate) async fn ask(peering: &Peering, to: &str, asked: &str) -> Result<Bytes, RequestError> {
+/// Sends `name=argument` to the member with the advertised address `to`. The caller sets the time limit.
+pub(crate) async fn ask(peering: &Peering, to: &str, query: &str) -> Result<Bytes, RequestError> {
     let target = peering.routes.target(&to.into())?;
-    let (method, path_and_query) = asked.split_once(' ').unwrap_or_default();
-    let request = Request::builder()
-        .method(method)
-        .uri(format!("http://{target}{path_and_query}"))
-        .header(PROOF, sign(peering, to, asked))
+    let request = Request::get(format!("http://{target}{PATH}?{query}"))
+        .header(PROOF, sign(peering, to, &format!("GET {PATH}?{query}")))
         .body(Full::default())?;
     let fetching = fetch(peering.question_http.clone(), request).boxed();
     peering
@@ -80,10 +74,7 @@ pub(crate) fn answer(peering: &Peering, request: Request<RequestBody>) -> Answer
     let Some(answerer) = peering.answerer.get() else {
         return refuse(StatusCode::SERVICE_UNAVAILABLE);
     };
-    let (name, argument) = match path {
-        TYPED => query.split_once('=').unwrap_or_default(),
-        _ => (path, query),
-    };
+    let (name, argument) = query.split_once('=').unwrap_or_default();
     let answering = answerer(name, argument);
     Box::pin(async move { answering.await.ok_or(StatusCode::NOT_FOUND).into_response() })
 }

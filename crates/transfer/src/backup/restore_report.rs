@@ -18,8 +18,8 @@ pub struct RestoreReport {
     /// True when the cluster is being rebuilt, so that accounts get their saved times.
     pub keeps_times: bool,
     /// True when the cluster has an account or a signing key of the lines. Then it may lack the others because somebody has
-    /// revoked them. `None` from a node before 0.9.0.
-    pub shares_credentials: Option<bool>,
+    /// revoked them.
+    pub shares_credentials: bool,
     /// The enabled webhooks that send nothing until an administrator enables them.
     pub held_webhooks: BTreeSet<SmolStr>,
     /// The enabled webhooks that are not written, because the cluster has its own of these names.
@@ -33,7 +33,7 @@ impl RestoreReport {
         self.machine_tokens.extend(other.machine_tokens);
         self.logged_out.extend(other.logged_out);
         self.keeps_times |= other.keeps_times;
-        self.shares_credentials = self.shares_credentials.max(other.shares_credentials);
+        self.shares_credentials |= other.shares_credentials;
         self.held_webhooks.extend(other.held_webhooks);
         self.kept_webhooks.extend(other.kept_webhooks);
     }

@@ -208,7 +208,6 @@ pub struct Check {
     is_whole: bool,
     left_out: LeftOut,
     guarded: GuardedItems,
-    version: u32,
     bridge_to: Vec<String>,
 }
 
@@ -261,11 +260,6 @@ impl Check {
         &self.guarded
     }
 
-    /// True when the backup has the signing keys and the sites of its cluster, if that had any.
-    pub fn has_keys(&self) -> bool {
-        self.version >= Form::WithKeys as u32
-    }
-
     /// The nodes of the Nacos to which a bridge ran at the time of the backup; empty if none did.
     pub fn bridge_to(&self) -> &[String] {
         &self.bridge_to
@@ -314,7 +308,6 @@ impl Check {
         self.left_out.n_webhooks = head.webhooks_left_out.unwrap_or_default();
         self.left_out.n_sites = head.sites_left_out.unwrap_or_default();
         self.bridge_to = head.bridge_to;
-        self.version = head.version;
         match head.version {
             _ if head.format != FORMAT => Err(Fault::Other),
             0 => Err(Fault::Other),

@@ -18,6 +18,7 @@ from every_kind import fill
 from guarded import KEYS, fill_guarded
 from level_8 import fill_level_8, list_members
 from level_11 import copy_and_passed_override, fill_level_11
+from level_12 import fill_level_12
 from neighbours import serve_all
 from node import HOST, Node
 from sites import fill_sites
@@ -83,6 +84,7 @@ def main(program: Path, sources: Path, folder: Path, names: list[str]) -> None:
         "level_8": lambda home: record_level_8(program, home, folder / "level_8"),
         "sites": lambda home: record_sites(program, home, folder / "sites"),
         "level_11": lambda home: record_guarded(program, home, folder / "level_11", fill_level_11),
+        "level_12": lambda home: record_guarded(program, home, folder / "level_12", fill_level_12),
         "mirrored": lambda home: record_mirrored(program, home, folder / "mirrored"),
         "three_nodes": lambda home: record_three_nodes(program, home, folder / "three_nodes"),
     }

@@ -20,8 +20,8 @@ async fn a_pipeline_works_with_each_command_at_each_node() -> Result<()> {
     let shell = Shell::new()?.with("ROLLCALL_NODE", &cluster.node(0).address());
     let old = previous.display().to_string();
     let mut n_runs = 0;
-    let mut take_turns = async |n_upgraded| {
-        for (i, node) in cluster.nodes().iter().enumerate() {
+    let mut take_turns = async || {
+        for node in cluster.nodes() {
             let at = format!("--node {}", node.address());
             shell
                 .shows(&format!("rollcall namespaces {at}"), &["7f3a"])
@@ -33,8 +33,7 @@ async fn a_pipeline_works_with_each_command_at_each_node() -> Result<()> {
                 write(&shell, &format!("conf/stage/G/only-{n_runs}"), "1")?;
                 let source = format!("--source shop --revision {n_runs}");
                 let apply = format!("{publisher} config apply conf --prune {source} {at}");
-                let has_note = shell.ok_in_upgrade(&apply).await?;
-                assert_eq!(has_note, publisher == "rollcall" && i >= n_upgraded);
+                shell.ok(&apply).await?;
                 let drift = format!(
                     "{checker} config export --dir conf {at} >/dev/null && {checker} config apply conf --prune --dry-run --exit-code {at}"
                 );
@@ -47,13 +46,13 @@ async fn a_pipeline_works_with_each_command_at_each_node() -> Result<()> {
         }
         anyhow::Ok(())
     };
-    for (i, node) in cluster.nodes().iter().enumerate() {
-        take_turns(i).await?;
+    for node in cluster.nodes() {
+        take_turns().await?;
         node.replace_program(binary::rollcall(), PATIENCE).await;
         cluster.ready().await;
         cluster.all_vote().await;
     }
-    take_turns(2).await?;
+    take_turns().await?;
     let outdated = "rollcall config apply conf --source shop --revision 1";
     shell.fails(outdated, 1, "older than revision 12").await
 }

@@ -6,7 +6,7 @@ use rollcall_ai::layout::is_own_group;
 use rollcall_api_types::changes::{ChangeItem, MAX_BYTES, MAX_FILES};
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
 use rollcall_configs::draft::{is_encrypted, store_key, table_key};
-use rollcall_consensus::parts::configurations::{Edit, Key, change_sets};
+use rollcall_consensus::parts::configurations::{Edit, Key};
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_node::Subject;
 use vec1::Vec1;
@@ -114,7 +114,6 @@ impl Configurations {
     /// Refuses what can be changed only file by file.
     pub(super) fn check_fit_for_set(&self, keys: &[ConfigurationKey]) -> Result<(), RequestError> {
         self.check_no_upstream("a change of several files as one")?;
-        self.store.check_level(change_sets::LEVEL)?;
         for key in keys {
             let formal = self.table.releases(key).formal().map(|it| it.attributes.clone());
             let what = if is_own_group(key.group()) {

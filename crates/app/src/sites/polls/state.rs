@@ -183,7 +183,7 @@ impl SitePolls {
         self.readers_within(READER_TTL, |last| Some(last.any))
     }
 
-    /// The nodes of 0.6.0 that poll this one now.
+    /// The nodes that poll this one now without the headers `Rollcall-*`.
     pub(crate) fn readers_ignoring_drains(&self) -> Vec<SiteReader> {
         self.readers_within(STALE_AFTER, |last| last.ignoring_drains)
     }

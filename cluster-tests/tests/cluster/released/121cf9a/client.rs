@@ -144,7 +144,6 @@ mod integrations_channel {
 
 mod integrations_discover {
     use rollcall_client::{self as released, InstanceDiscover, *};
-    use std::convert::Infallible;
     use futures_util::Stream;
     use tower::discover::Change;
     use released::InstanceDiscover as _;
@@ -154,7 +153,7 @@ mod integrations_discover {
         fn with_filter(mut self, filter: Filter) -> InstanceDiscover<F> { InstanceDiscover::with_filter(self.0, filter) }
     }
     const _: () = { fn has(it: InstanceDiscover<()>) -> impl Send + Sync + std::fmt::Debug { it } };
-    const _: () = { fn has<S, F: FnMut(&Instance) -> S + Unpin>(it: InstanceDiscover<F>) -> impl Stream<Item = Result<Change<String, S>, Infallible>> { it } };
+    const _: () = { fn has<S, F: FnMut(&Instance) -> S + Unpin>(it: InstanceDiscover<F>) -> impl Stream<Item = Result<Change<String, S>, !>> { it } };
 }
 
 mod integrations_resolver {
