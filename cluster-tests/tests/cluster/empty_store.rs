@@ -55,26 +55,27 @@ async fn restart(node: &Node) {
 }
 
 #[tokio::test]
-async fn a_backup_of_a_store_that_has_lost_its_data_does_not_replace_the_last_one() -> Result<()> {
+async fn de_18_a_stray_copy_stops_no_backup_and_a_removal_resolves_only_its_name() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
     node.http().eventually_publish(GROUP, "a.yaml", "a: 1").await;
-    let back_up = || rollcall(node, &["backup", "nightly"]);
-    back_up().await?.ok()?;
-    back_up().await?.ok()?;
-    let saved = fs::read(node.dir().join("nightly"))?;
-    node.kill();
-    fs::remove_dir_all(node.dir().join("data"))?;
-    node.start();
-    node.ready().await;
-    node.http().eventually_publish(GROUP, "new.yaml", "b: 1").await;
-    remove(node, "new.yaml").await?;
-    back_up().await?.refused("this cluster is empty")?;
-    node.http().eventually_publish(GROUP, "new.yaml", "b: 1").await;
-    ensure!(!is_told(&node.http(), "a.yaml", "a: 1").await?);
-    back_up().await?.refused("this cluster awaits its data")?;
-    ensure!(fs::read(node.dir().join("nightly"))? == saved);
-    rollcall(node, &["backup", "other"]).await?.ok().map(drop)
+    rollcall(node, &["backup", "nightly"]).await?.ok()?;
+    for name in ["mine.yaml", "yours.yaml", "lost.yaml"] {
+        ensure!(!is_told(&node.http(), name, "stray").await?);
+    }
+    rollcall(node, &["backup", "nightly"]).await?.ok()?;
+
+    let removed = rollcall(node, &["config", "remove", "mine.yaml"]).await?.ok()?;
+    ensure!(removed.contains("mine.yaml, which was missing"), "{removed}");
+    remove(node, "yours.yaml").await?;
+    let again = rollcall(node, &["config", "remove", "mine.yaml"]).await?;
+    ensure!(again.code == 1, "{again:?}");
+    restart(node).await;
+    ensure!(is_told(&node.http(), "mine.yaml", "stray").await?);
+    for (name, status) in [("mine.yaml", 404), ("yours.yaml", 404), ("lost.yaml", 503)] {
+        answers(node, name, status).await;
+    }
+    Ok(())
 }
 
 #[tokio::test]

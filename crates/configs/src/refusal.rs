@@ -75,7 +75,7 @@ pub enum Refusal {
     NotImported,
     /// A client has a copy of something that this new store has never had.
     #[error(
-        "this new store has never had that name, but a client has a copy, so data may be lost. Restore a backup or publish it, \
+        "this new store has never had that name, but a client has a copy, so data may be lost. Restore a backup, publish or remove it, \
          or say with `rollcall config complete` that nothing is missing"
     )]
     Missing,

@@ -4,6 +4,7 @@
 //! names the limit and its value. `docs/reference/limits.md` shows the table to operators; a test compares both.
 
 use std::fmt;
+use std::sync::LazyLock;
 
 use crate::metrics::{Count, Metrics, Value};
 
@@ -191,6 +192,19 @@ impl Limits {
             values,
             refused: LIMITS.iter().map(|_| Count::default()).collect(),
         }
+    }
+
+    /// The limits for the items of a backup. Their cluster may have had higher ones, or an earlier release none. So the only limit is
+    /// that of a message between members.
+    pub fn for_restore() -> &'static Limits {
+        static LIMITS: LazyLock<Limits> = LazyLock::new(|| {
+            let value = |limit: &Limit| match limit {
+                Limit::RowBytes | Limit::RecordBytes => (*limit, 16 << 20),
+                _ => (*limit, 0),
+            };
+            Limits::with(&Vec::from_iter(ALL.iter().map(value)))
+        });
+        &LIMITS
     }
 
     /// The largest value that is allowed; `usize::MAX` when there is no limit.

@@ -200,9 +200,6 @@ fn check_service(service: &PolledService) -> Result<(), String> {
 }
 
 fn decode_instance(polled: &PolledInstance, limits: &Limits) -> Result<Instance, String> {
-    if polled.ip.trim().is_empty() {
-        return Err("its ip is blank".into());
-    }
     limits::check_ip(&polled.ip)
         .and(limits::check_address(&polled.ip))
         .map_err(reason)?;

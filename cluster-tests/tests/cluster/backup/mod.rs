@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `copies.rs` | that a drill and a staging cluster reach nothing of production |
 //! | `credentials.rs` | that applications log in as before, and that a merge revives no revoked right |
+//! | `each_api.rs` | that a restore takes whatever an API has stored |
+//! | `predecessors.rs` | which files a backup replaces |
 //! | `previous_release.rs` | the command line of the previous release at a node of today, and the reverse |
 //! | `recipes.rs` | the commands in the documents, and what both commands say about what is left out |
 //! | `saved_files.rs` | backups as editors, shells and pipes pass them on |
@@ -11,7 +13,9 @@
 
 mod copies;
 mod credentials;
+mod each_api;
 pub(crate) mod manual;
+mod predecessors;
 #[cfg(feature = "all")]
 mod previous_release;
 #[cfg(feature = "full")]

@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
+use cluster_tests::cluster::SOON;
 use cluster_tests::earlier_release;
 use cluster_tests::users::TOKEN_FILE;
-use cluster_tests::{Cluster, Node, binary};
+use cluster_tests::{Cluster, Node, Service, binary};
+use serde_json::json;
 
 /// Returns whether the command has succeeded, and all that it has printed.
 async fn run(program: &Path, node: &Node, line: &str) -> Result<(bool, String)> {
@@ -56,5 +58,39 @@ async fn each_command_line_saves_and_restores_at_a_node_of_the_other_release() -
         shows(program, target, "backup saved", "saved").await?;
         shows(program, target, "restore --merge saved", "left alone: accounts").await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn ur_98_an_instance_without_an_address_stops_no_restore_and_can_be_removed() -> Result<()> {
+    let (old, new) = (earlier_release::program()?, binary::rollcall());
+    let builder = || Cluster::builder(1).flag("--health-check-networks", "none");
+    let (cluster, empty) = tokio::join!(builder().program(&old).start(), builder().start());
+    cluster.all_vote().await;
+    let (node, service) = (cluster.node(0), Service::new("orders"));
+    let no_checks = "PUT /nacos/v1/ns/operator/switches?entry=check&value=false";
+    node.http().call(no_checks).await?.ok()?;
+    let client = node.client().await?;
+    for (ip, port) in [("", 1), (" ", 2)] {
+        let request =
+            json!({"type": "registerInstance", "instance": {"ip": ip, "port": port, "ephemeral": false}});
+        client
+            .send_on("PersistentInstanceRequest", &service, request)
+            .await?
+            .accepted()?;
+    }
+    shows(&old, node, "backup saved", "saved").await?;
+    let restore = format!("restore {}", node.dir().join("saved").display());
+    shows(new, empty.node(0), &restore, "left out the instance :1 of").await?;
+    // The node does not say which store it has.
+    shows(new, node, "backup saved", "saved.previous").await?;
+
+    node.replace_program(new, 6 * SOON).await;
+    cluster.ready().await;
+    for port in [1, 2] {
+        shows(new, node, &format!("deregister orders :{port}"), "deregistered").await?;
+    }
+    ensure!(node.http().list(&service).await?.hosts.is_empty());
     Ok(())
 }

@@ -112,10 +112,19 @@ async fn a_follower_without_its_leader_refuses_while_it_reaches_a_current_member
         http.list(&service).await?.expect(&["10.0.0.1:80"])
     })
     .await;
-    for command in [&["backup", "saved"][..], &["store"]] {
-        let printed = rollcall(node, command).await?;
-        ensure!(printed.code == 0, "{printed:?}");
-    }
+    let printed = rollcall(node, &["store"]).await?;
+    ensure!(printed.code == 0, "{printed:?}");
+    // DE-13: its backup says that it is old, and replaces none of the leader.
+    let printed = rollcall(node, &["backup", "saved"]).await?.ok()?;
+    ensure!(printed.contains("the backup has old data"), "{printed}");
+    let nightly = node.dir().join("nightly").display().to_string();
+    rollcall(cluster.node(leader), &["backup", &nightly])
+        .await?
+        .ok()?;
+    rollcall(node, &["backup", &nightly])
+        .await?
+        .refused("it has later writes")?;
+    ensure!(fs::read_to_string(&nightly)?.contains(r#""content":"new""#));
     let printed = rollcall(node, &["status"]).await?;
     ensure!(printed.output.contains("nodes up"), "{printed:?}");
     for other in [leader, third] {

@@ -275,7 +275,13 @@ async fn lose_disks(stage: &Stage, hold: Hold<'_>) -> Result<()> {
         node.start();
     }
     hold.await;
+    // The nightly job runs before anybody has restored.
+    ensure!(
+        west.operate("backup backup").await.is_err(),
+        "the last backup is replaced"
+    );
     west.operate("restore --enable-webhooks backup").await?;
+    west.operate("backup backup").await?;
     if let Some(nacos) = &stage.nacos {
         nacos.bridge_to(west, " --overwrite --no-wait").await?;
     }

@@ -330,3 +330,47 @@ async fn a_rotation_under_load_changes_nothing_for_clients() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn de_22_a_merge_brings_back_a_destroyed_version_only_on_request() -> Result<()> {
+    let (world, token) = World::filled().await?;
+    let (shell, http) = (&world.shell, world.node().operator());
+    world.set("unused").await?;
+    http.eventually_publish("G", "other", "saved").await;
+    shell.ok("rollcall backup saved").await?;
+    world.set("rotated").await?;
+    world.publish("password: ${rollcall.secret.db.3}").await?;
+    http.eventually_publish("G", "other", "later").await;
+    shell
+        .ok("rollcall secrets destroy a.yaml db 1 && rollcall secrets destroy a.yaml db 2")
+        .await?;
+
+    let saved = std::fs::read_to_string(shell.home().join("saved"))?;
+    let line = saved.lines().find(|line| line.starts_with(r#"{"secret":"#));
+    let request = http.request(Method::POST, "/rollcall/backup");
+    let reply = http.send(request.form(&[("lines", line)])).await?;
+    reply.refused(409, "is destroyed in this cluster")?;
+
+    let names = "db.1 of public/DEFAULT_GROUP/a.yaml, db.2 of public/DEFAULT_GROUP/a.yaml";
+    let said = shell.ok("rollcall restore --merge saved").await?;
+    assert!(
+        said.contains("left alone: destroyed secrets") && said.contains(names),
+        "{said}"
+    );
+    assert_eq!(world.admin.all("secrets").await?.len(), 1);
+    assert_eq!(query(world.node(), &token).await?.text, "password: rotated");
+    assert_eq!(
+        world.admin.get("configuration?group=G&name=other").await?["content"],
+        "saved"
+    );
+
+    let said = shell
+        .ok("rollcall restore --merge --with-credentials saved")
+        .await?;
+    assert!(
+        said.contains(&format!("brought back destroyed secrets: {names}")),
+        "{said}"
+    );
+    assert_eq!(query(world.node(), &token).await?.text, SERVED);
+    Ok(())
+}

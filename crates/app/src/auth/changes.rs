@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rollcall_consensus::parts::users::{Command, Edit, Key, Outcome, Row, Secret, User};
-use rollcall_core::{Limit, Millis};
+use rollcall_core::{Limit, Limits, Millis};
 use rollcall_node::rights::{Identity, Session};
 use rollcall_users::item::UserItem;
 use rollcall_users::validation::{self, UserError, Wanted};
@@ -19,7 +19,11 @@ impl Users {
     /// # Errors
     /// [`UserError`]. After [`UserError::Store`] the change may still take effect.
     pub(crate) async fn write(&self, command: Command) -> Result<Changed, UserError> {
-        let (limits, directory) = (self.exec.node().limits(), self.directory());
+        let limits = match command {
+            Command::Restore(_) => Limits::for_restore(),
+            _ => self.exec.node().limits(),
+        };
+        let directory = self.directory();
         if let Some(user) = gets_password(&command) {
             validation::may_have_password(user)?;
             // Else a user could outlast the removal at the provider.

@@ -1,16 +1,23 @@
 //! Restores the lines of a backup. Replaces what has the same name, and keeps the rest.
+//!
+//! Whatever a node has stored comes back, so the limits of the node do not apply, and neither do its rules for instances and operator
+//! settings. The other kinds share their checks with the APIs. **Give a stricter check only to the APIs.**
 
 use futures_util::stream::{self, TryStreamExt};
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_configs::draft::{self, store_key, table_key};
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::fallbacks;
 use rollcall_consensus::parts::users::Row;
+use rollcall_consensus::parts::{fallbacks, restores};
+use rollcall_core::Limits;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_node::NodeError;
 use rollcall_transfer::backup::item::{Item, Known};
+use rollcall_transfer::backup::origin::Moment;
 use rollcall_transfer::backup::restore_report::RestoreReport;
 use rollcall_users::validation::{self, UserError};
+use smol_str::{SmolStr, format_smolstr};
+use tracing::warn;
 
 use crate::ai::artifacts::backup as artifacts;
 use crate::application::Application;
@@ -24,7 +31,7 @@ use crate::naming::persistent_instances;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
 use crate::rules::administration::put as put_rule;
-use crate::secrets::backup::{restorable_secret, restore_secret};
+use crate::secrets::backup::{report_destroyed, restorable_secret, restore_secret};
 use crate::sites::administration::{restorable_site, restore_site};
 use crate::switches::{self, SwitchError};
 use crate::webhooks::backup as webhooks;
@@ -47,6 +54,12 @@ pub enum RestoreError {
          permissions, signing keys and sites, as `rollcall restore --merge` does, or send withCredentials=true"
     )]
     HasCredentials,
+    /// The lines have or name this version of a secret, and the caller has not asked to bring it back.
+    #[error(
+        "the secret {0} is destroyed in this cluster. Leave out the lines that have or name it, as `rollcall restore --merge` does, \
+         or send withCredentials=true"
+    )]
+    DestroyedSecret(SmolStr),
     /// An instance or a setting is refused.
     #[error(transparent)]
     Node(#[from] NodeError),
@@ -83,12 +96,14 @@ impl From<RequestError> for RestoreError {
 pub struct RestoreOptions {
     /// Changes nothing.
     pub is_check: bool,
-    /// Writes accounts, permissions, signing keys and sites, although the cluster has its own.
+    /// Writes accounts, permissions, signing keys and sites, although the cluster has its own, and secrets that it has destroyed.
     pub with_credentials: bool,
     /// The same, and accounts get their saved times.
     pub keeps_times: bool,
     /// Writes the enabled webhooks as enabled, also in place of present ones.
     pub enables_webhooks: bool,
+    /// These are the last lines of a backup of this moment.
+    pub finishes: Option<Moment>,
 }
 
 /// One restore at a node. Check all lines first, so that a wrong one changes nothing.
@@ -101,15 +116,17 @@ impl Restore<'_> {
     /// The rule that the line breaks.
     pub fn check(&self, line: &str) -> Result<Known, RestoreError> {
         let (exec, node) = (self.0.executor(), self.0.executor().node());
-        let known = Item::from_line(line.as_bytes())?.known(node.limits())?;
+        let (item, limits) = (Item::from_line(line.as_bytes())?, Limits::for_restore());
+        let known = item.known().map_err(NodeError::AboveLimit)?;
         match &known {
             Known::Access(item) => {
                 let anew = || item.clone().into_row(exec.now().wall);
-                validation::row(&item.row_with_saved_times().unwrap_or_else(anew), node.limits())?;
+                validation::row(&item.row_with_saved_times().unwrap_or_else(anew), limits)?;
             }
+            Known::Instance(_, instance) if !instance.has_address() => {}
             Known::Instance(service, instance) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
-                node.persistent.check(service, instance, exec.now())?;
+                node.persistent.check_saved(service, instance, exec.now())?;
             }
             Known::Webhook(item) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
@@ -122,9 +139,7 @@ impl Restore<'_> {
                 self.0
                     .configurations()
                     .check_no_upstream("a restore of configurations")?;
-                draft
-                    .clone()
-                    .check(self.0.configurations().table(), node.limits())?;
+                draft.clone().check(self.0.configurations().table(), limits)?;
             }
             Known::Baseline(key, baseline, owner) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
@@ -140,11 +155,10 @@ impl Restore<'_> {
             Known::Secret(item) => restorable_secret(self.0, item).map(drop)?,
             Known::Rule(item) => restorable_rule(self.0, item).map(drop)?,
             Known::Proposal(item) => restorable_proposal(self.0, item).map(drop)?,
-            Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
             Known::Record(RecordKey::Switch(name), Record::Switch(value)) => {
-                switches::check(name, value, node.limits())?
+                switches::check(name, value, limits)?
             }
-            Known::Record(key, record) => node.records.check(key, record)?,
+            Known::Override(..) | Known::Record(..) => {}
         }
         Ok(known)
     }
@@ -152,7 +166,7 @@ impl Restore<'_> {
     /// Writes the items of checked lines, which are a part of a backup. Returns what they do.
     ///
     /// # Errors
-    /// [`RestoreError::HasCredentials`], and then nothing has changed. Or the first write that fails: then some items may be
+    /// [`RestoreError::HasCredentials`] or [`RestoreError::DestroyedSecret`], and then nothing has changed. Or the first write that fails: then some items may be
     /// written, and the same ones may come again.
     pub async fn write_part(
         &self,
@@ -164,11 +178,21 @@ impl Restore<'_> {
             return Err(RestoreError::HasCredentials);
         }
         let mut report = credentials.report(&items);
+        report_destroyed(self.0, &items, &mut report).await?;
+        if let Some(secret) = report.destroyed_secrets.first()
+            && !(options.with_credentials || options.keeps_times)
+        {
+            return Err(RestoreError::DestroyedSecret(secret.clone()));
+        }
+        skip_without_address(&mut items, &mut report);
         if !options.enables_webhooks {
             webhooks::hold(self.0, &mut items, &mut report).await?;
         }
         if options.is_check {
             return Ok(report);
+        }
+        for instance in &report.skipped_instances {
+            warn!(%instance, "a restore leaves out an instance without an address");
         }
         // The first write of an account would generate a key.
         let (keys, items): (Vec<_>, Vec<_>) = items
@@ -192,7 +216,23 @@ impl Restore<'_> {
                 .try_for_each_concurrent(WRITES, |item| self.write(item, &credentials, options))
                 .await?;
         }
+        if let Some(moment) = options.finishes {
+            report.is_noted = self.note_end(moment).await?;
+        }
         Ok(report)
+    }
+
+    /// Returns false where no note can be written: without a store, and while a member runs an earlier release.
+    async fn note_end(&self, Moment(saved): Moment) -> Result<bool, ApiError> {
+        let store = self.0.store();
+        if store.check().is_err() {
+            return Ok(false);
+        }
+        match store.execute(restores::Command::Note(saved)).await {
+            Ok(_) => Ok(true),
+            Err(StoreError::OlderMembers(_)) => Ok(false),
+            Err(error) => Err(ApiError::unavailable(error)),
+        }
     }
 
     fn is_administrator(&self, item: &Known) -> bool {
@@ -214,18 +254,23 @@ impl Restore<'_> {
             Known::TokenKeys(keys) => credentials.write_keys(keys).await?,
             Known::Site(item) => restore_site(self.0, &item).await?,
             Known::Instance(service, instance) => {
-                persistent_instances::register(self.0, &service, instance, None).await?
+                persistent_instances::restore(self.0, &service, instance).await?
             }
             Known::Webhook(item) => webhooks::restore(self.0, &item, options.enables_webhooks).await?,
             Known::Configuration(draft) if artifacts::is_part(&draft) => {
                 artifacts::restore(self.0, *draft).await?
             }
-            Known::Configuration(draft) => self.0.configurations().publish_unchecked(*draft, exec).await?,
+            Known::Configuration(draft) => {
+                self.0
+                    .configurations()
+                    .publish_within(*draft, Limits::for_restore(), exec)
+                    .await?
+            }
             Known::Baseline(key, baseline, owner) => {
                 let baselines = [(store_key(&table_key(&key)), (baseline, Some(*owner)))].into();
                 self.0
                     .configurations()
-                    .write_baselines(baselines, exec.node().limits())
+                    .write_baselines(baselines, Limits::for_restore())
                     .await?
             }
             Known::Fallback(key, rule) => write_fallback(self.0, fallbacks::Command::Set(key, rule)).await?,
@@ -241,9 +286,21 @@ impl Restore<'_> {
                     .map_err(NodeError::AboveLimit)?;
             }
             Known::Record(key, record) => {
-                exec.with_node(|node, turn| node.records.set(&key, Some(record), turn))?
+                exec.with_node(|node, turn| node.records.set_saved(&key, record, turn))?
             }
         }
         Ok(())
     }
+}
+
+/// Nobody can call such an instance, and no API takes it.
+fn skip_without_address(items: &mut Vec<Known>, report: &mut RestoreReport) {
+    items.retain(|item| match item {
+        Known::Instance(service, instance) if !instance.has_address() => {
+            let name = format_smolstr!("{}:{} of {service}", instance.ip, instance.port);
+            report.skipped_instances.insert(name);
+            false
+        }
+        _ => true,
+    });
 }

@@ -7,15 +7,14 @@ use rollcall_consensus::parts::Part;
 use rollcall_consensus::parts::baselines;
 use rollcall_consensus::parts::configurations::{self, Release};
 use rollcall_consensus::parts::proposals;
+use rollcall_consensus::parts::restores::{self, StorePosition};
 use rollcall_consensus::parts::rollouts;
 use rollcall_consensus::parts::secrets::{self, VersionId};
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::tables::DeserializeError;
 use rollcall_consensus::{Change, Contents, Role, StoreError};
-use rollcall_core::registry::{
-    DataKind, Kind, N_BUCKETS, NamespaceDrain, PassedValues, Record, RecordKey, RowOp,
-};
+use rollcall_core::registry::{DataKind, Kind, N_BUCKETS, NamespaceDrain, Record, RecordKey, RowOp};
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_node::{Node, NodeError};
 use rollcall_platform::work_limit::WorkPermit;
@@ -23,6 +22,7 @@ use rollcall_transfer::backup::baseline_item::BaselineItem;
 use rollcall_transfer::backup::configuration_item::ConfigurationItem;
 use rollcall_transfer::backup::fallback_item::FallbackItem;
 use rollcall_transfer::backup::item::Item;
+use rollcall_transfer::backup::origin::{Moment, Origin};
 use rollcall_transfer::backup::secret_item::SecretItem;
 use rollcall_transfer::backup::site_item::SiteItem;
 use rollcall_transfer::backup::whole_file::{Form, Omitted, Writer};
@@ -179,12 +179,16 @@ impl Backup {
         if matches!(store.status().role, Role::Waiting | Role::Learner) {
             return Err(BackupError::Incomplete);
         }
+        // Otherwise a follower could seem to be behind the backup that another member has just given.
+        let is_confirmed = store.catch_up().await.is_ok();
         // Before the store is read, into which the end of the bridge moves them.
         let application = app.clone();
         let mirrored = app
             .scans()
             .run(move |node| Some(application.bridge()?.persistent_instances(node.registry())))
             .await;
+        let contents = store.contents().await.map_err(BackupError::Store)?;
+        let origin = origin_of(app, &contents, is_confirmed).await?;
         Ok(Backup {
             mirrored: mirrored
                 .into_iter()
@@ -195,8 +199,9 @@ impl Backup {
             _permit: permit,
             cluster_name: cluster_name.to_owned(),
             writer: Writer::new(saved_users.form())
-                .with_bridge(app.bridge().map(NacosBridge::nacos_nodes).unwrap_or_default()),
-            contents: store.contents().await.map_err(BackupError::Store)?,
+                .with_bridge(app.bridge().map(NacosBridge::nacos_nodes).unwrap_or_default())
+                .with_origin(origin),
+            contents,
             rows: VecDeque::new(),
             saved_users,
             has_configurations: true,
@@ -482,20 +487,30 @@ impl Backup {
     }
 }
 
+/// `None` at a node that is in no store.
+async fn origin_of(
+    app: &Application,
+    contents: &Contents,
+    is_confirmed: bool,
+) -> Result<Option<Origin>, BackupError> {
+    let Some(store) = app.store().group_number() else {
+        return Ok(None);
+    };
+    let restored = contents.read(restores::all).await.map_err(BackupError::Store)?;
+    let position = contents.position();
+    Ok(Some(Origin {
+        position: Moment(StorePosition { store, position }),
+        restored: restored.into_iter().map(Moment).collect(),
+        unconfirmed: !is_confirmed,
+        outdated: !is_confirmed && app.executor().node().store_lag.is_outdated(),
+    }))
+}
+
 fn operator_data(node: &Node, bucket: usize) -> Vec<Item> {
     let registry = node.registry();
     let mut found = registry.inventory().operator_data(bucket);
     // A backup is restored later, or at another site.
     found.retain(|op| !matches!(op, RowOp::Record { key, .. } if NamespaceDrain::has_key(key)));
-    // The bridge writes these without regard to the limit for metadata, and one of them must not stop a restore.
-    found.retain(|op| match op {
-        RowOp::Record {
-            key,
-            record: Some(record),
-            ..
-        } if PassedValues::has_key(key) => node.records.write_checks().check_record(key, record).is_ok(),
-        _ => true,
-    });
     for op in &mut found {
         // Instances count more than settings. Otherwise the settings would keep the instances from coming back.
         if let RowOp::Record {

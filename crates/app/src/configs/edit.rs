@@ -244,7 +244,8 @@ impl Editor<'_> {
         let (which, bases, note) = (base.0.clone(), [base], note(said)?);
         let releases = self.releases(key, &bases).await?;
         let takes_gray_along = which == ReleaseKey::Formal && releases.gray().next().is_some();
-        if releases.get(&which).is_none() && !takes_gray_along {
+        let is_missing = which == ReleaseKey::Formal && self.configurations.is_missing(key);
+        if releases.get(&which).is_none() && !takes_gray_along && !is_missing {
             return Err(not_found(key, &which).into());
         }
         self.write(

@@ -9,10 +9,12 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use futures_util::future::BoxFuture;
-use rollcall_configs::draft::store_key;
+use rollcall_configs::draft::{store_key, table_key};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::marks::Mark;
-use rollcall_consensus::parts::configurations::{self as part, Command};
+use rollcall_consensus::parts::configurations::{
+    self as part, Action, Command, Edit, Key, Outcome, ReleaseKey,
+};
 use rollcall_core::{ConfigurationKey, Metrics, Millis, Now};
 use tokio::time::sleep;
 use tracing::{debug, warn};
@@ -53,10 +55,28 @@ impl Configurations {
     /// [`Refusal::NotImported`], [`Refusal::Missing`].
     pub fn check_not_awaited(&self, key: &ConfigurationKey) -> Result<(), Refusal> {
         self.check_imported()?;
-        match self.marks.get(key) {
-            Some(Mark::Missing(_)) if !self.table.is_complete() => Err(Refusal::Missing),
-            _ => Ok(()),
+        match self.is_missing(key) {
+            true => Err(Refusal::Missing),
+            false => Ok(()),
         }
+    }
+
+    pub(super) fn is_missing(&self, key: &ConfigurationKey) -> bool {
+        matches!(self.marks.get(key), Some(Mark::Missing(_))) && !self.table.is_complete()
+    }
+
+    /// The missing name that these edits remove.
+    pub(super) fn missing_in(&self, edits: &[Edit]) -> Option<Key> {
+        match &edits.first().filter(|_| edits.len() == 1)?.action {
+            Action::Remove(key, ReleaseKey::Formal) if self.is_missing(&table_key(key)) => Some(key.clone()),
+            _ => None,
+        }
+    }
+
+    /// Lets a missing name count as removed.
+    pub(super) async fn give_up(&self, key: Key) -> Result<Outcome, Refusal> {
+        self.write(Command::Mark(vec![(key, Mark::Had)])).await?;
+        Ok(Outcome::Removed)
     }
 
     /// The names that are missing, each with the time at which a listener has shown that.
@@ -97,7 +117,7 @@ impl Configurations {
             warn!(
                 configuration = %key,
                 "a listener has a configuration that this new store has never had, so queries for it get 503. Restore a backup, \
-                 publish it, or run `rollcall config complete`"
+                 publish or remove it, or run `rollcall config complete`"
             );
         }
         self.end_mark_if_published(key);

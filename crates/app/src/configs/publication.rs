@@ -2,7 +2,7 @@
 
 use rollcall_configs::draft::{self, Draft, lacks_key};
 use rollcall_consensus::parts::configurations::{Action, Outcome, ReleaseKey};
-use rollcall_core::ConfigurationKey;
+use rollcall_core::{ConfigurationKey, Limits};
 use rollcall_formats::syntax::Mode;
 use rollcall_runtime::executor::Executor;
 use tracing::warn;
@@ -39,8 +39,18 @@ impl Configurations {
     /// # Errors
     /// As [`Configurations::publish`].
     pub async fn publish_unchecked(&self, draft: Draft, exec: &Executor) -> Result<(), Refusal> {
+        self.publish_within(draft, exec.node().limits(), exec).await
+    }
+
+    /// The same with other limits than those of the node.
+    pub(crate) async fn publish_within(
+        &self,
+        draft: Draft,
+        limits: &Limits,
+        exec: &Executor,
+    ) -> Result<(), Refusal> {
         let author = draft.author.clone();
-        let publication = draft.check(&self.table, exec.node().limits())?;
+        let publication = draft.check(&self.table, limits)?;
         match self
             .submit_plain(Action::Publish(Box::new(publication)), &author, exec)
             .await?

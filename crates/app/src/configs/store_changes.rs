@@ -31,7 +31,15 @@ impl Configurations {
             Change::Release { key, which, now } => (key, which, now),
             // The accounts have come with the configurations.
             Change::Complete => return node.refused_clients.redo_now(turn),
-            Change::Marked(key, mark) => return self.take_mark(&table_key(key), *mark),
+            Change::Marked(key, mark) => {
+                let key = table_key(key);
+                let was_missing = self.is_missing(&key);
+                self.take_mark(&key, *mark);
+                if was_missing && !self.is_missing(&key) {
+                    node.configurations.changed(&key, turn);
+                }
+                return;
+            }
             Change::Recorded(_) | Change::Rules(_) | Change::Set(_) => return,
         };
         let is_formal = *which == ReleaseKey::Formal;

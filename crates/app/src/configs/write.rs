@@ -90,7 +90,14 @@ impl Configurations {
         let exemption = exemption(writer, exec);
         match self.upstream() {
             Some(upstream) => Box::pin(self.pass_to(&*upstream, edits, exemption)).await,
-            None => self.apply(edits, exemption, Vec::new()).await,
+            None => {
+                let missing = self.missing_in(&edits);
+                let outcome = self.apply(edits, exemption, Vec::new()).await?;
+                match missing {
+                    Some(key) if outcome != Outcome::Refused => Box::pin(self.give_up(key)).await,
+                    _ => Ok(outcome),
+                }
+            }
         }
     }
 

@@ -259,15 +259,18 @@ pub fn get(app: &Application, sender: &Sender, query: &InstanceQuery) -> Result<
 /// The row that a request names.
 pub(super) fn find(node: &Node, query: &InstanceQuery) -> Result<(ServiceKey, RowKey), ApiError> {
     let service = names::service_key(&query.service)?;
+    // An instance that was stored without an address must be removable.
+    let is_blank = query.ip.trim().is_empty();
     let address = RowAddress {
-        ip: names::ip(&query.ip)?,
+        ip: if is_blank { "" } else { names::ip(&query.ip)? },
         port: query.port,
         cluster: query.cluster.as_deref().map(names::cluster).transpose()?,
     };
     let registry = node.registry();
     let spelled_otherwise = || {
         let found = rows::try_each(&*registry.service(&service)?, |instance, _| {
-            let is_meant = instance.port == address.port && host::is_same(&instance.ip, address.ip);
+            let has_ip = (is_blank && !instance.has_address()) || host::is_same(&instance.ip, address.ip);
+            let is_meant = instance.port == address.port && has_ip;
             let address = RowAddress {
                 ip: &instance.ip,
                 ..address

@@ -79,6 +79,33 @@ pub(crate) fn put_command(
 ) -> Result<InstanceCommand, NodeError> {
     let exec = app.executor();
     let time = exec.node().persistent.check(service, &instance, exec.now())?;
+    announced_put(exec, service, instance, time, by)
+}
+
+/// Writes an instance of a backup. While a bridge runs, Nacos decides whether it takes it.
+pub(crate) async fn restore(
+    app: &Application,
+    service: &ServiceKey,
+    instance: Instance,
+) -> Result<(), NodeError> {
+    if app.bridge().is_some_and(|bridge| bridge.is_mirroring()) {
+        return register(app, service, instance, None).await;
+    }
+    let exec = app.executor();
+    let time = exec
+        .node()
+        .persistent
+        .check_saved(service, &instance, exec.now())?;
+    write(app.store(), announced_put(exec, service, instance, time, None)?).await
+}
+
+fn announced_put(
+    exec: &Executor,
+    service: &ServiceKey,
+    instance: Instance,
+    time: u64,
+    by: Option<Arc<Author>>,
+) -> Result<InstanceCommand, NodeError> {
     exec.unusable_addresses().note(service, &instance);
     let (row, former) = (
         instance.row_key(),

@@ -9,6 +9,7 @@ use rollcall_configs::writer::Writer;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{Action, Edit, ReleaseKey};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
+use rollcall_core::Limits;
 use rollcall_rollout::{Plan, Rollout, finding};
 use rollcall_transfer::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use rollcall_transfer::backup::item::Item;
@@ -63,7 +64,7 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
     );
     let publication = |draft: Draft| {
         Ok::<_, Refusal>(Action::Publish(Box::new(
-            draft.check(configurations.table(), exec.node().limits())?,
+            draft.check(configurations.table(), Limits::for_restore())?,
         )))
     };
     let mut actions = Vec1::new(publication(first)?);

@@ -35,7 +35,7 @@ pub(crate) fn sentence(problem: &Problem) -> String {
                 "a listener has {}, which this new store has never had",
                 problem.subject.as_ref().map(short_name).unwrap_or_default()
             ),
-            "Queries for it get 503, so that clients keep their copies. Restore a backup, publish it, or run `rollcall config complete`".into(),
+            "Queries for it get 503, so that clients keep their copies. Restore a backup, publish or remove it, or run `rollcall config complete`".into(),
         ),
         _ => (finding(problem), advice(problem)),
     };

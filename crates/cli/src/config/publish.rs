@@ -294,7 +294,11 @@ pub(super) async fn remove(
             arguments_for(&name)
         );
     }
-    let present = lookup::latest(call, &name).await?;
+    let present = match lookup::latest(call, &name).await {
+        Ok(present) => present,
+        Err(CommandError::Refused(refusal)) if refusal.status.is_none() => return Err(refusal.into()),
+        Err(error) => return remove_missing(call, name, note).await.ok_or(error),
+    };
     warn_of_rollout(&call.connection, &name).await;
     let removal = RemoveQuery {
         name,
@@ -303,6 +307,24 @@ pub(super) async fn remove(
     };
     call.connection.call::<RemoveConfiguration>(&removal, &()).await?;
     Ok(Output::line(done).into())
+}
+
+/// Removes a name that only listeners have. `None` if it is no such name.
+async fn remove_missing(call: &Invocation, name: Name, note: Option<String>) -> Option<Outcome> {
+    let done = format!(
+        "removed {}, which was missing. Its listeners drop their copies",
+        short_name(&name)
+    );
+    let removal = RemoveQuery {
+        name,
+        base_version: U64(0),
+        note,
+    };
+    call.connection
+        .call::<RemoveConfiguration>(&removal, &())
+        .await
+        .ok()?;
+    Some(Output::line(done).into())
 }
 
 /// The text in a file, or of standard input.

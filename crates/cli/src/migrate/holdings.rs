@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
-use rollcall_core::{Instance, Limits};
+use rollcall_core::Instance;
 use rollcall_migration::{Difference, Holdings, Subject, Value};
 use rollcall_transfer::backup::item::{Item, Known};
 use rollcall_transfer::backup::whole_file::Check;
@@ -30,7 +30,7 @@ pub(super) async fn read(here: &Server) -> Result<Holdings, ImportError> {
     let items = lines
         .split(|byte| *byte == b'\n')
         .filter_map(|line| Item::from_line(line).ok());
-    for known in items.filter_map(|item| item.known(&Limits::default()).ok()) {
+    for known in items.filter_map(|item| item.known().ok()) {
         match known {
             Known::Record(key, record) => holdings.add_setting(key, record),
             Known::Access(item) => holdings.add_access(item),

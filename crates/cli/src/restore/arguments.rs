@@ -13,7 +13,7 @@ pub(crate) struct Restore {
     /// into a cluster with data: replace what the backup has, except credentials
     #[arg(long)]
     pub(super) merge: bool,
-    /// also replace accounts, keys and sites; revoked rights come back
+    /// also replace accounts, keys and sites; revoked rights and secrets return
     #[arg(long)]
     pub(super) with_credentials: bool,
     /// for a cluster that replaces the saved one: let its webhooks send at once

@@ -25,6 +25,17 @@ pub(super) fn report(accounts: &RestoreReport, has_access: bool) -> String {
         )
 }
 
+/// The line about versions of secrets that the cluster had destroyed.
+pub(super) fn about_secrets(destroyed: &BTreeSet<SmolStr>, is_left_alone: bool) -> String {
+    let label = match is_left_alone {
+        true => {
+            "left alone: destroyed secrets and the contents that name them, which --with-credentials restores too"
+        }
+        false => "brought back destroyed secrets",
+    };
+    line(label, destroyed)
+}
+
 fn line(label: &str, names: &BTreeSet<SmolStr>) -> String {
     if names.is_empty() {
         return String::new();

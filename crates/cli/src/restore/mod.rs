@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use reqwest::Method;
-use rollcall_api_types::naming::ProblemKind;
+use rollcall_api_types::naming::{GetOverview, OverviewQuery, ProblemKind};
 use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
 use rollcall_platform::printable::Printable;
 use rollcall_transfer::backup::PATH;
@@ -39,7 +39,7 @@ pub(crate) async fn run(
         refuse_data(client).await?;
     }
     let plan = upload::check(client, &source, &arguments).await?;
-    let mut upload = Upload::new(client, &source, plan, false);
+    let mut upload = Upload::new(client, &source, &plan, false);
     let writing = async {
         upload.send_data().await?;
         // Before the credentials, which may end the login of this command.
@@ -56,19 +56,23 @@ pub(crate) async fn run(
             false => "--merge",
         },
     })?;
-    let (n_items, name) = (upload.n_sent, Printable(&source.name));
+    upload.finish_without_items().await;
+    let n_items = upload
+        .n_sent
+        .saturating_sub(upload.report.skipped_instances.len() as u64);
+    let (name, gaps) = (Printable(&source.name), about_gaps(&source, &plan, &upload));
     let history = source.check.left_out().history();
-    let accounts = about_credentials(&source, plan, &upload);
+    let accounts = about_credentials(&source, &plan, &upload);
     let sites = unknown_sites(client).await.unwrap_or_default();
     let bridge = former_bridge(source.check.bridge_to()).unwrap_or_default();
     let effects = plan.webhooks.report(source.check.guarded(), &upload.report);
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{accounts}{keys}{sites}{bridge}{effects}"
+        "restored {n_items} items from {name}\n{history}{accounts}{gaps}{keys}{sites}{bridge}{effects}"
     ))
 }
 
 /// Says which credentials the backup lacks, and what has become of the others.
-fn about_credentials(source: &BackupFile, plan: Plan, upload: &Upload<'_>) -> String {
+fn about_credentials(source: &BackupFile, plan: &Plan, upload: &Upload<'_>) -> String {
     let (guarded, left_out) = (source.check.guarded(), source.check.left_out());
     let lacking = left_out.secrets().map(|secrets| {
         let webhooks = if left_out.lacks_webhooks() {
@@ -87,6 +91,24 @@ fn about_credentials(source: &BackupFile, plan: Plan, upload: &Upload<'_>) -> St
     }
     let has_access = plan.has_credentials && !guarded.accounts.is_empty();
     report + &credentials::report(&upload.report, has_access)
+}
+
+/// Says which other items are not written, and what the cluster cannot know of the backup.
+fn about_gaps(source: &BackupFile, plan: &Plan, upload: &Upload<'_>) -> String {
+    let mut report = credentials::about_secrets(&plan.destroyed_secrets, !plan.left_alone.is_empty());
+    for instance in &upload.report.skipped_instances {
+        report += &format!(
+            "warning: left out the instance {}, which has no address\n",
+            Printable(instance)
+        );
+    }
+    if let Some(origin) = source.check.origin() {
+        report += origin.warning().unwrap_or_default();
+        if !upload.report.is_noted {
+            report += "the store has not noted this restore, so `rollcall backup` may need --replace to replace this file\n";
+        }
+    }
+    report
 }
 
 /// Says that the backup is from the time of a bridge, which no restore starts.
@@ -122,7 +144,11 @@ async fn missing_keys(client: &Connection) -> Option<String> {
 
 /// Warns of rules whose site this cluster lacks, as `rollcall status` does.
 async fn unknown_sites(client: &Connection) -> Option<String> {
-    let problems = crate::backup::problems(client).await;
+    let query = OverviewQuery {
+        namespace: None,
+        minutes: Some(0),
+    };
+    let problems = client.call::<GetOverview>(&query, &()).await.ok()?.problems;
     let unknown = problems.iter().filter(|it| it.kind == ProblemKind::SiteUnknown);
     let sources = Vec::from_iter(unknown.filter_map(|it| it.message.as_deref()));
     (!sources.is_empty()).then(|| {

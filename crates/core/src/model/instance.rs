@@ -63,6 +63,11 @@ impl Instance {
         }
     }
 
+    /// False for a blank ip, which releases before 0.10.0 have taken over gRPC.
+    pub fn has_address(&self) -> bool {
+        !self.ip.trim().is_empty()
+    }
+
     /// The key of this instance's row in its service.
     pub fn row_key(&self) -> RowKey {
         RowKey {

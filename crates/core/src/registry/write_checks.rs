@@ -35,6 +35,9 @@ impl WriteChecks<'_> {
     /// [`Refusal`] with the first broken rule.
     pub fn check_instance(&self, instance: &Instance) -> Result<(), Refusal> {
         self.check_size(instance)?;
+        if !instance.has_address() {
+            return Err(Violation::Blank { param: "ip" }.into());
+        }
         check_name("ip", &instance.ip)?;
         check_name("cluster", &instance.cluster)?;
         check_name("instance id", instance.instance_id.as_deref().unwrap_or_default())?;
@@ -173,6 +176,13 @@ mod tests {
     }
 
     #[test]
+    fn ur_98_an_instance_needs_an_address() {
+        for blank in ["", " ", "\u{3000}"] {
+            assert!(refusal(&Instance::at(blank, 80)).contains("ip is blank"));
+        }
+    }
+
+    #[test]
     fn times_that_clients_read_have_a_limit() {
         let day = "above the limit client_time: at most 86400000 milliseconds";
         for key in [KEY_BEAT_INTERVAL, KEY_BEAT_TIMEOUT, KEY_DELETE_TIMEOUT] {
@@ -200,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_namespace_is_stored_only_as_a_backup_can_restore_it() {
+    fn a_namespace_follows_the_rules_of_nacos() {
         let checks = WriteChecks {
             limits: &Limits::default(),
             metadata_limit: 1024,

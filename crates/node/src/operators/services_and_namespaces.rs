@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use rollcall_core::registry::{
-    ClusterSettings, DataKind, GUARD_MAX, Guarded, HiddenRows, Kind, NamespaceSettings, Override, Quarantine,
+    ClusterSettings, DataKind, GUARD_MAX, Guarded, HiddenRows, Kind, NamespaceSettings, Quarantine,
     ReceivedVia, Record, RecordKey, RowOp, ServiceSettings, WriteChecks,
 };
-use rollcall_core::{Instance, Limit, Millis, RowKey, ServiceKey};
+use rollcall_core::{Limit, Millis, ServiceKey};
 use rollcall_distro::codec::{OLDEST_FORMAT, record_since};
 use smol_str::SmolStr;
 
@@ -123,23 +123,14 @@ impl Records {
         }
     }
 
-    /// Checks an override from a backup.
+    /// Sets a record of a backup. The rules and limits for new records do not apply.
     ///
     /// # Errors
-    /// [`NodeError::AboveLimit`] or [`NodeError::Param`] for an override that breaks a rule.
-    pub fn check_override(
-        &self,
-        service: &ServiceKey,
-        row: &RowKey,
-        value: &Override,
-    ) -> Result<(), NodeError> {
-        let instance = Instance {
-            cluster: row.cluster.clone(),
-            metadata: value.metadata.clone(),
-            ..Instance::at(&row.ip, row.port)
-        };
-        self.context.write_checks().check_instance(&instance)?;
-        self.check_service(service)
+    /// [`NodeError::OlderMembers`].
+    pub fn set_saved(&self, key: &RecordKey, record: Record, turn: &mut Turn<'_>) -> Result<(), NodeError> {
+        self.check_format(record_since(key))?;
+        self.context.registry.set_record(key, Some(record), turn);
+        Ok(())
     }
 
     /// The rules for everything that clients and operators write.

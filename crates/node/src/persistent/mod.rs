@@ -120,6 +120,18 @@ impl Persistent {
         Ok(self.context.registry.clock().tick(now))
     }
 
+    /// The same for an instance of a backup, which only has to fit beside what this cluster has.
+    ///
+    /// # Errors
+    /// [`NodeError::WrongKind`], or a lack of memory.
+    pub fn check_saved(&self, service: &ServiceKey, instance: &Instance, now: Now) -> Result<u64, NodeError> {
+        self.records.check_kind(service, Kind::Persistent)?;
+        if self.row(service, &instance.ip, instance.port).is_none() {
+            self.memory.check_growth()?;
+        }
+        Ok(self.context.registry.clock().tick(now))
+    }
+
     /// Tells all members who is about to register or deregister an instance, for their events.
     pub fn announce(&self, service: &ServiceKey, row: &RowKey, cause: Cause, turn: &mut Turn<'_>) {
         if cause != Cause::Registered

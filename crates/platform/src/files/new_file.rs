@@ -24,6 +24,13 @@ impl NewFile {
         Ok(NewFile { unfinished, path })
     }
 
+    /// Lets the file have another path in the same directory.
+    #[must_use]
+    pub fn renamed(self, path: impl Into<PathBuf>) -> Self {
+        let path = path.into();
+        NewFile { path, ..self }
+    }
+
     /// Gives the file its name. It then survives a power cut.
     ///
     /// # Errors

@@ -6,11 +6,10 @@ use rollcall_consensus::parts::configurations::Key;
 use rollcall_consensus::parts::fallbacks;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::registry::{
-    ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
-    ServiceSettings, VersionedValue,
+    ClusterSettings, GUARD_MAX, Guarded, HiddenRows, NamespaceSettings, Override, Quarantine, Record,
+    RecordKey, RowOp, ServiceSettings, VersionedValue,
 };
-use rollcall_core::{Instance, Limit, Limits, Metadata, Millis, RowKey, ServiceKey, Violation, limits};
-use rollcall_node::error::NodeError;
+use rollcall_core::{AboveLimit, Instance, Limit, Limits, Metadata, Millis, RowKey, ServiceKey, limits};
 use rollcall_users::item::UserItem;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -18,13 +17,11 @@ use smol_str::SmolStr;
 use crate::backup::baseline_item::BaselineItem;
 use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::fallback_item::FallbackItem;
-use crate::backup::names::{ServiceName, address, cluster, namespace, row};
 use crate::backup::pairs;
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::secret_item::SecretItem;
 use crate::backup::site_item::SiteItem;
 use crate::backup::webhook_item::WebhookItem;
-use crate::import::namespaces;
 
 /// What a line says: an object with one field, which is named like the variant.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -202,16 +199,16 @@ impl Item {
         })
     }
 
-    /// The item in the form of the registry. Checks names and addresses. A node may hold what no client could send it now: a
-    /// bridge takes over what an old Nacos has allowed, and limits may have been lowered. That passes, or is repaired.
+    /// The item in the form of the registry. The rules for names and metadata do not apply: a node may hold what no client could send
+    /// it now, from a bridge or from an earlier release.
     ///
     /// # Errors
-    /// The first broken rule.
-    pub fn known(self, limits: &Limits) -> Result<Known, NodeError> {
+    /// The item is too large for a message between members, so no node has held it.
+    pub fn known(self) -> Result<Known, AboveLimit> {
         let (key, record) = match self {
-            Item::Instance(item) => return Ok(item.known()?),
+            Item::Instance(item) => return item.known(),
             Item::Configuration(item) => return Ok(Known::Configuration(Box::new((*item).into()))),
-            Item::Override(item) => return Ok(item.known()?),
+            Item::Override(item) => return item.known(),
             Item::Access(item) => return Ok(Known::Access(item)),
             Item::Webhook(item) => return Ok(Known::Webhook(item)),
             Item::TokenKeys(keys) => return Ok(Known::TokenKeys(keys)),
@@ -228,21 +225,47 @@ impl Item {
                 let (key, rule) = item.into_row();
                 return Ok(Known::Fallback(key, rule));
             }
-            Item::Namespace(item) => item.record()?,
-            Item::Service(item) => item.record(limits)?,
-            Item::Cluster(item) => item.record(limits)?,
-            Item::Quarantine(item) => item.record(limits)?,
+            Item::Namespace(item) => item.record(),
+            Item::Service(item) => item.record(),
+            Item::Cluster(item) => item.record(),
+            Item::Quarantine(item) => item.record(),
             Item::NamespaceGuard(item) => {
-                let guarded = Guarded::Namespace(namespace(item.namespace)?);
+                let guarded = Guarded::Namespace(item.namespace);
                 (RecordKey::ListGuard(guarded), guard(item.millis))
             }
             Item::ServiceGuard(item) => {
-                let guarded = Guarded::Service(item.service.key()?);
+                let guarded = Guarded::Service(item.service.key());
                 (RecordKey::ListGuard(guarded), guard(item.millis))
             }
             Item::Switch(item) => (RecordKey::Switch(item.name), Record::Switch(item.value)),
         };
+        Limits::for_restore().check(Limit::RecordBytes, key.size() + record.size())?;
         Ok(Known::Record(key, record))
+    }
+}
+
+/// Names a service.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ServiceName {
+    namespace: SmolStr,
+    group: SmolStr,
+    name: SmolStr,
+}
+
+impl From<&ServiceKey> for ServiceName {
+    fn from(key: &ServiceKey) -> Self {
+        ServiceName {
+            namespace: key.namespace().into(),
+            group: key.group().into(),
+            name: key.name().into(),
+        }
+    }
+}
+
+impl ServiceName {
+    fn key(&self) -> ServiceKey {
+        ServiceKey::new(&self.namespace, &self.group, &self.name)
     }
 }
 
@@ -264,12 +287,11 @@ pub struct InstanceItem {
 }
 
 impl InstanceItem {
-    fn known(self) -> Result<Known, Violation> {
-        let row = row(self.ip, self.port, self.cluster)?;
+    fn known(self) -> Result<Known, AboveLimit> {
         let instance = Instance {
-            ip: row.ip,
-            port: row.port,
-            cluster: row.cluster,
+            ip: self.ip,
+            port: self.port,
+            cluster: self.cluster,
             weight: limits::bounded_weight(self.weight),
             enabled: self.enabled,
             healthy: self.healthy,
@@ -277,7 +299,9 @@ impl InstanceItem {
             instance_id: self.instance_id,
             is_persistent: true,
         };
-        Ok(Known::Instance(self.service.key()?, instance))
+        let service = self.service.key();
+        Limits::for_restore().check(Limit::RowBytes, service.size() + instance.size())?;
+        Ok(Known::Instance(service, instance))
     }
 }
 
@@ -296,14 +320,17 @@ pub struct OverrideItem {
 }
 
 impl OverrideItem {
-    fn known(self) -> Result<Known, Violation> {
+    fn known(self) -> Result<Known, AboveLimit> {
         let value = Override {
             weight: limits::bounded_weight(self.weight),
             enabled: self.enabled,
             metadata: self.metadata,
         };
-        let row = row(self.ip, self.port, self.cluster)?;
-        Ok(Known::Override(self.service.key()?, row, value))
+        let (ip, port, cluster) = (self.ip, self.port, self.cluster);
+        let (service, row) = (self.service.key(), RowKey { ip, port, cluster });
+        let size = service.size() + row.size() + value.metadata.size();
+        Limits::for_restore().check(Limit::RowBytes, size)?;
+        Ok(Known::Override(service, row, value))
     }
 }
 
@@ -317,10 +344,10 @@ pub struct NamespaceItem {
 }
 
 impl NamespaceItem {
-    fn record(self) -> Result<(RecordKey, Record), Violation> {
-        let settings = namespaces::repaired(&self.id, &self.name, &self.description);
-        let key = RecordKey::Namespace(namespace(self.id)?);
-        Ok((key, Record::Namespace(settings.into())))
+    fn record(self) -> (RecordKey, Record) {
+        let (name, description) = (self.name, self.description);
+        let settings = NamespaceSettings { name, description };
+        (RecordKey::Namespace(self.id), Record::Namespace(settings.into()))
     }
 }
 
@@ -337,16 +364,15 @@ pub struct ServiceItem {
 }
 
 impl ServiceItem {
-    fn record(self, limits: &Limits) -> Result<(RecordKey, Record), NodeError> {
-        limits.check(Limit::SelectorBytes, self.selector.len())?;
+    fn record(self) -> (RecordKey, Record) {
         let settings = ServiceSettings {
             protect_threshold: self.protect_threshold,
             metadata: self.metadata,
             selector: self.selector,
             is_ephemeral: self.ephemeral,
         };
-        let key = RecordKey::Service(self.service.key_of_settings()?);
-        Ok((key, Record::Service(settings.into())))
+        let key = RecordKey::Service(self.service.key());
+        (key, Record::Service(settings.into()))
     }
 }
 
@@ -364,16 +390,15 @@ pub struct ClusterItem {
 }
 
 impl ClusterItem {
-    fn record(self, limits: &Limits) -> Result<(RecordKey, Record), NodeError> {
-        limits.check(Limit::SelectorBytes, self.health_checker.len())?;
+    fn record(self) -> (RecordKey, Record) {
         let settings = ClusterSettings {
             health_checker: self.health_checker,
             check_port: self.check_port,
             uses_instance_port: self.use_instance_port,
             metadata: self.metadata,
         };
-        let key = RecordKey::Cluster(self.service.key_of_settings()?, cluster(self.cluster)?);
-        Ok((key, Record::Cluster(settings.into())))
+        let key = RecordKey::Cluster(self.service.key(), self.cluster);
+        (key, Record::Cluster(settings.into()))
     }
 }
 
@@ -392,19 +417,18 @@ pub struct QuarantineItem {
 }
 
 impl QuarantineItem {
-    fn record(self, limits: &Limits) -> Result<(RecordKey, Record), NodeError> {
-        limits.check(Limit::ReasonBytes, self.reason.len())?;
+    fn record(self) -> (RecordKey, Record) {
         let rows = HiddenRows {
-            ip: address(self.ip)?,
+            ip: self.ip,
             port: self.port,
-            cluster: self.cluster.map(cluster).transpose()?,
+            cluster: self.cluster,
         };
         let why = Quarantine {
             until: self.until.map(Millis),
             reason: self.reason,
         };
-        let key = RecordKey::Quarantine(self.service.key()?, rows);
-        Ok((key, Record::Quarantine(why.into())))
+        let key = RecordKey::Quarantine(self.service.key(), rows);
+        (key, Record::Quarantine(why.into()))
     }
 }
 
@@ -441,52 +465,39 @@ mod tests {
     use super::*;
 
     fn refusal(line: &str) -> String {
-        let item: Item = match serde_json::from_str(line) {
-            Ok(item) => item,
-            Err(error) => return error.to_string(),
-        };
-        match item.known(&Limits::default()) {
-            Ok(known) => panic!("{known:?}"),
+        match Item::from_line(line.as_bytes()) {
+            Ok(item) => item.known().unwrap_err().to_string(),
             Err(error) => error.to_string(),
         }
     }
 
     #[test]
-    fn what_a_bridge_has_stored_is_restored() {
-        let known = |item: Item| item.known(&Limits::default()).unwrap();
-        let settings = |name| Record::Namespace(namespaces::repaired("rd", name, "").into());
-        let line = br#"{"namespace":{"id":"rd","name":"R&D","description":""}}"#;
-        assert_eq!(
-            known(Item::from_line(line).unwrap()),
-            Known::Record(RecordKey::Namespace("rd".into()), settings("R_D"))
-        );
-        let service = ServiceKey::new("public", "G", "db");
+    fn what_a_bridge_or_an_earlier_release_has_stored_is_restored_as_it_is() {
+        let (key, name) = (RecordKey::Namespace("r.d".into()), "R&D".into());
+        let description = "x".repeat(300).into();
+        let record = Record::Namespace(NamespaceSettings { name, description }.into());
+        let item = Item::of_record(key.clone(), record.clone()).unwrap();
+        assert_eq!(item.known(), Ok(Known::Record(key, record)));
+        let service = ServiceKey::new("public", "G/1", "订单 a");
         let instance = Instance {
             cluster: "zone.a".into(),
-            metadata: Metadata::from_pairs([("k".into(), "v".repeat(2_000).into())]),
+            metadata: Metadata::from_pairs([("".into(), "v".repeat(70_000).into())]),
             is_persistent: true,
-            ..Instance::at("10.0.0.1", 1)
+            ..Instance::at("10.0.0.1 ", 1)
         };
-        assert_eq!(
-            known(Item::of_instance(&service, instance.clone())),
-            Known::Instance(service, instance)
-        );
-        let line = r#"{"service":{"service":{"namespace":"public","group":"G","name":"订单"},
-            "protectThreshold":0.5,"metadata":{},"selector":"","ephemeral":true}}"#;
-        known(Item::from_line(line.as_bytes()).unwrap());
+        let item = Item::of_instance(&service, instance.clone());
+        assert_eq!(item.known(), Ok(Known::Instance(service, instance)));
     }
 
     #[test]
     fn a_wrong_line_is_refused_with_the_field_and_the_rule() {
-        let guard = |name: &str| {
-            let service = format!(r#"{{"namespace":"public","group":"g","name":"{name}"}}"#);
-            format!(r#"{{"serviceGuard":{{"service":{service},"millis":1}}}}"#)
-        };
-        assert!(refusal(&guard("")).contains("serviceName is blank"));
-        assert!(refusal(&guard("a b")).contains("'serviceName' is illegal"));
+        let huge = format!(
+            r#"{{"switch":{{"name":"a","value":"{}"}}}}"#,
+            "x".repeat(16 << 20)
+        );
+        assert!(refusal(&huge).contains("above the limit record_bytes"));
         assert!(refusal(r#"{"switch":{"name":"check"}}"#).contains("missing field `value`"));
         assert!(refusal(r#"{"switch":{"name":"a","value":"b","c":1}}"#).contains("unknown field `c`"));
-        assert!(refusal(r#"{"namespace":{"id":"a.b","name":"","description":""}}"#).contains("'namespaceId"));
         assert!(refusal(r#"{"lamp":{}}"#).contains("unknown variant `lamp`"));
     }
 }

@@ -5,8 +5,8 @@
 //! | `item.rs`, `configuration_item.rs`, `webhook_item.rs` | what a line says about an instance, a setting, a configuration or a webhook |
 //! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs`, `fallback_item.rs` | the same for a rule, a proposal, a baseline, a secret or a fallback |
 //! | `site_item.rs` | the same for a site |
-//! | `names.rs` | the checks of names and addresses in these |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
+//! | `origin.rs` | which store a backup is from, and which files it may replace |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
 //! | `restore_report.rs` | what a restore does to credentials and webhooks |
 //! | `guarded_items.rs` | the items that give access, or make a restored cluster send requests to other systems |
@@ -19,7 +19,7 @@ pub mod fallback_item;
 pub mod guarded_items;
 pub mod item;
 mod left_out;
-mod names;
+pub mod origin;
 mod pairs;
 pub mod restore_report;
 pub mod review_items;

@@ -24,6 +24,14 @@ pub struct RestoreReport {
     pub held_webhooks: BTreeSet<SmolStr>,
     /// The enabled webhooks that are not written, because the cluster has its own of these names.
     pub kept_webhooks: BTreeSet<SmolStr>,
+    /// The instances that are not written, because they have no address.
+    pub skipped_instances: BTreeSet<SmolStr>,
+    /// The versions of secrets that the lines have or name, and that are destroyed in the cluster.
+    pub destroyed_secrets: BTreeSet<SmolStr>,
+    /// The places of those lines in their request, from 0. A merged report has none.
+    pub lines_of_destroyed_secrets: Vec<u64>,
+    /// True when the store has noted the end of the restore, so that its backups may replace the file.
+    pub is_noted: bool,
 }
 
 impl RestoreReport {
@@ -36,5 +44,8 @@ impl RestoreReport {
         self.shares_credentials |= other.shares_credentials;
         self.held_webhooks.extend(other.held_webhooks);
         self.kept_webhooks.extend(other.kept_webhooks);
+        self.skipped_instances.extend(other.skipped_instances);
+        self.destroyed_secrets.extend(other.destroyed_secrets);
+        self.is_noted |= other.is_noted;
     }
 }

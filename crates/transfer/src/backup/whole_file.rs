@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use crate::backup::guarded_items::GuardedItems;
 use crate::backup::item::Item;
 use crate::backup::left_out::LeftOut;
+use crate::backup::origin::Origin;
 
 /// Name of the form, in the first line.
 const FORMAT: &str = "rollcall-backup";
@@ -64,6 +65,9 @@ struct Head {
     /// The nodes of Nacos, while a bridge runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     bridge_to: Vec<String>,
+    /// `None` before 0.10.0, and from a node without a store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    store: Option<Origin>,
 }
 
 /// The last line.
@@ -138,6 +142,7 @@ pub struct Writer {
     sum: Sum,
     form: Form,
     bridge_to: Vec<String>,
+    origin: Option<Origin>,
 }
 
 impl Writer {
@@ -155,6 +160,12 @@ impl Writer {
         Writer { bridge_to, ..self }
     }
 
+    /// Lets the first line say which store the backup is from.
+    #[must_use]
+    pub fn with_origin(self, origin: Option<Origin>) -> Self {
+        Writer { origin, ..self }
+    }
+
     /// The first line. `time` is a text for people.
     pub fn head(&mut self, time: String, cluster: &str, omitted: Omitted) -> Vec<u8> {
         let mut out = Vec::new();
@@ -167,6 +178,7 @@ impl Writer {
             webhooks_left_out: Some(omitted.n_webhooks).filter(|n| *n > 0),
             sites_left_out: Some(omitted.n_sites).filter(|n| *n > 0),
             bridge_to: self.bridge_to.clone(),
+            store: self.origin.clone(),
         };
         self.add(&mut out, &head);
         out
@@ -209,6 +221,7 @@ pub struct Check {
     left_out: LeftOut,
     guarded: GuardedItems,
     bridge_to: Vec<String>,
+    origin: Option<Origin>,
 }
 
 impl Check {
@@ -265,6 +278,11 @@ impl Check {
         &self.bridge_to
     }
 
+    /// The store that the backup is from, if its first line says so.
+    pub fn origin(&self) -> Option<&Origin> {
+        self.origin.as_ref()
+    }
+
     /// What the backup lacks, as far as it is read.
     pub fn left_out(&self) -> &LeftOut {
         &self.left_out
@@ -308,6 +326,7 @@ impl Check {
         self.left_out.n_webhooks = head.webhooks_left_out.unwrap_or_default();
         self.left_out.n_sites = head.sites_left_out.unwrap_or_default();
         self.bridge_to = head.bridge_to;
+        self.origin = head.store;
         match head.version {
             _ if head.format != FORMAT => Err(Fault::Other),
             0 => Err(Fault::Other),
@@ -346,8 +365,6 @@ pub fn is_end(line: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use rollcall_core::Limits;
-
     use super::*;
 
     /// A file of form 1 with an item of each kind. Never change it: every later version must read it.
@@ -373,7 +390,7 @@ mod tests {
         );
         for line in &lines[1..11] {
             let item: Item = serde_json::from_slice(line).unwrap();
-            item.clone().known(&Limits::default()).unwrap();
+            item.clone().known().unwrap();
             writer.item(&mut out, &item);
         }
         out.extend(writer.end());

@@ -8,6 +8,7 @@ use rollcall_api_types::ErrorCode;
 use rollcall_app::backup::restore::{Restore, RestoreError, RestoreOptions};
 use rollcall_app::backup::save::{Backup, BackupError, SavedUsers};
 use rollcall_node::error::NodeError;
+use rollcall_transfer::backup::origin::Moment;
 use tracing::warn;
 
 use crate::http::app::HttpApp;
@@ -20,7 +21,7 @@ handlers! {
     SAVE: waits save -> Lines, "Returns persistent data and settings of operators as the lines of a backup",
         optional "withUsers withHashes withTimes withKeys withConfigurations";
     RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines",
-        optional "checkOnly withCredentials keepTimes enableWebhooks reportAccounts";
+        optional "checkOnly withCredentials keepTimes enableWebhooks reportAccounts finishes";
 }
 
 /// Largest part of a refused line in an error, in characters.
@@ -85,7 +86,11 @@ pub(crate) fn body(backup: Backup) -> Body {
 /// 400 with the first line that breaks a rule, or 409 for credentials that need consent; then nothing has changed. 503 when the store does not take a write; then
 /// some items may be written, and the same request may come again.
 async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let finishes = params.get("finishes").map(str::parse::<Moment>).transpose();
+    let finishes = finishes.map_err(|error| HttpFailure::invalid(format!("finishes: {error}")))?;
     let lines = match params.body().as_ref() {
+        // A backup may have no item.
+        [] if finishes.is_some() => params.get("lines").unwrap_or_default(),
         [] => params.required("lines")?,
         body => std::str::from_utf8(body).map_err(|error| HttpFailure::invalid(error.to_string()))?,
     };
@@ -95,6 +100,7 @@ async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         with_credentials: params.choice("withCredentials", false)?,
         keeps_times: params.choice("keepTimes", false)?,
         enables_webhooks: params.choice("enableWebhooks", false)?,
+        finishes,
     };
     let wants_report = params.choice("reportAccounts", false)?;
     let restore = Restore(app.application());
@@ -125,7 +131,9 @@ impl From<RestoreError> for HttpFailure {
     fn from(error: RestoreError) -> Self {
         match error {
             RestoreError::Json(_) | RestoreError::NoStore(_) => Self::invalid(error.to_string()),
-            RestoreError::HasCredentials => Self::text(StatusCode::CONFLICT, error.to_string()),
+            RestoreError::HasCredentials | RestoreError::DestroyedSecret(_) => {
+                Self::text(StatusCode::CONFLICT, error.to_string())
+            }
             RestoreError::Node(NodeError::NotStored(reason)) => unavailable(reason),
             RestoreError::Node(error) => error.into(),
             RestoreError::User(error) => error.into(),

@@ -4,7 +4,7 @@ use rollcall_ai::artifact::{ArtifactKind, Manifest, manifest_group};
 use rollcall_api_types::ApiError;
 use rollcall_configs::draft::Draft;
 use rollcall_consensus::parts::configurations::reserved;
-use rollcall_core::ConfigurationKey;
+use rollcall_core::{ConfigurationKey, Limits};
 
 use super::changes::{check_writable, edit};
 use crate::application::Application;
@@ -29,8 +29,9 @@ pub(crate) fn check(app: &Application, draft: &Draft) -> Result<(), RequestError
     if is_manifest(draft) {
         Manifest::parse(draft.text.as_bytes()).map_err(|error| ApiError::invalid("content", error))?;
     }
-    let limits = app.executor().node().limits();
-    draft.clone().check_stored(app.configurations().table(), limits)?;
+    draft
+        .clone()
+        .check_stored(app.configurations().table(), Limits::for_restore())?;
     Ok(())
 }
 

@@ -1,18 +1,21 @@
 //! `rollcall backup`: saves the data of a running cluster in a file.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
+mod predecessor;
+
+use std::fs::OpenOptions;
+use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use reqwest::Method;
-use rollcall_api_types::naming::{GetOverview, OverviewQuery, Problem, ProblemKind};
 use rollcall_platform::files::new_file::NewFile;
 use rollcall_platform::printable::Printable;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_transfer::backup::PATH;
+use rollcall_transfer::backup::origin::{Gap, Origin};
 use rollcall_transfer::backup::whole_file::{Check, Fault};
 
+use self::predecessor::Placement;
 use crate::connection::{Connection, Refusal, Retry};
 use crate::output::complain;
 use crate::progress::Progress;
@@ -35,15 +38,10 @@ pub(crate) enum BackupError {
     #[error("cannot write {0}: {1}")]
     Write(String, io::Error),
     #[error(
-        "{0} is not replaced, because this cluster awaits its data, and the file may be their last copy. Restore it, or run \
-         `rollcall config complete` if nothing is missing, or save under another name"
+        "{file} is kept, because {gap}. The new backup is in {file}.new. If this cluster has lost data, restore {file}. If not, back \
+         up at another node, or repeat this with --replace"
     )]
-    AwaitsData(String),
-    #[error(
-        "{0} is not replaced, because this cluster is empty, and the file may be the last copy of its data. Restore it, or save \
-         under another name"
-    )]
-    Empty(String),
+    Kept { file: String, gap: Gap },
     /// What the node sends is no whole backup.
     #[error(transparent)]
     Received(#[from] Fault),
@@ -58,6 +56,9 @@ pub(crate) struct Backup {
     /// for staging: leave out passwords, tokens, keys, sites and webhooks
     #[arg(long)]
     without_credentials: bool,
+    /// also replace a file that is from another store, or has later writes
+    #[arg(long)]
+    replace: bool,
     /// has no effect: credentials are saved by default
     #[arg(long, conflicts_with = "without_credentials")]
     with_hashes: bool,
@@ -70,72 +71,53 @@ pub(crate) struct Backup {
 /// The reason why there is no backup. An existing file is then as it was.
 pub(crate) async fn run(client: &Connection, arguments: Backup) -> Result<String, BackupError> {
     let (file, with_credentials) = (arguments.file.as_str(), !arguments.without_credentials);
-    let is_output = OUTPUT.contains(&file);
-    let check = match is_output {
-        true => download(client, with_credentials, &mut io::stdout(), None).await,
-        false => download_to(client, with_credentials, file).await,
-    }?;
-    let secrets = check.left_out().secrets();
-    let secrets = secrets.map(|secrets| format!("left out: {secrets}\n"));
-    if is_output {
-        if let Some(secrets) = secrets {
-            complain(secrets.trim_end());
-        }
+    if OUTPUT.contains(&file) {
+        let check = download(client, with_credentials, &mut io::stdout(), None).await?;
+        remarks(&check).lines().for_each(complain);
         return Ok(String::new());
     }
-    let (n_items, history) = (check.n_items(), check.left_out().history());
-    let (file, secrets) = (Printable(file), secrets.unwrap_or_default());
-    Ok(format!("saved {n_items} items in {file}\n{history}{secrets}"))
-}
-
-async fn download_to(client: &Connection, with_credentials: bool, file: &str) -> Result<Check, BackupError> {
     let unwritten = |error| BackupError::Write(file.into(), error);
     // A new file would take the place of a pipe or a device.
-    if std::fs::metadata(file).is_ok_and(|metadata| !metadata.is_file()) {
+    let (check, moved) = if std::fs::metadata(file).is_ok_and(|metadata| !metadata.is_file()) {
         let mut pipe = OpenOptions::new().write(true).open(file).map_err(unwritten)?;
-        return download(client, with_credentials, &mut pipe, Some(file)).await;
-    }
-    // A job with a fixed name goes on running after the loss of a store.
-    let replaces_items = has_items(file);
-    if replaces_items && awaits_data(client).await {
-        return Err(BackupError::AwaitsData(file.into()));
-    }
-    let mut new = NewFile::create(file).map_err(unwritten)?;
-    let check = download(client, with_credentials, &mut new, Some(file)).await?;
-    if replaces_items && check.n_items() == 0 {
-        return Err(BackupError::Empty(file.into()));
-    }
-    new.finish().map_err(unwritten)?;
-    Ok(check)
-}
-
-/// True when the file begins like a backup with at least one item.
-fn has_items(file: &str) -> bool {
-    let mut check = Check::default();
-    let lines = File::open(file)
-        .into_iter()
-        .flat_map(|file| BufReader::new(file).split(b'\n'));
-    // The head, and the first item.
-    let mut lines = lines.map_while(Result::ok).take(2);
-    lines.all(|line| check.take(&line).and_then(|()| check.take(b"\n")).is_ok()) && check.n_items() > 0
-}
-
-/// True when the cluster says that it awaits an import, or that clients have configurations which it lacks.
-async fn awaits_data(client: &Connection) -> bool {
-    let problems = problems(client).await;
-    problems
-        .iter()
-        .any(|problem| problem.kind == ProblemKind::AwaitsImport)
-}
-
-/// What `status` reports; nothing if the node does not say.
-pub(crate) async fn problems(client: &Connection) -> Vec<Problem> {
-    let query = OverviewQuery {
-        namespace: None,
-        minutes: Some(0),
+        (
+            download(client, with_credentials, &mut pipe, Some(file)).await?,
+            None,
+        )
+    } else {
+        let mut new = NewFile::create(file).map_err(unwritten)?;
+        let check = download(client, with_credentials, &mut new, Some(file)).await?;
+        let placement = match arguments.replace {
+            true => new.finish().map(|()| Placement::InPlace),
+            false => predecessor::place(new, file, check.origin()),
+        };
+        match placement.map_err(unwritten)? {
+            Placement::InPlace => (check, None),
+            Placement::Moved(to) => (check, Some(to)),
+            Placement::Beside(gap) => {
+                return Err(BackupError::Kept {
+                    file: file.into(),
+                    gap,
+                });
+            }
+        }
     };
-    let overview = client.call::<GetOverview>(&query, &()).await;
-    overview.map(|overview| overview.problems).unwrap_or_default()
+    let moved = moved.map(|to| {
+        let to = Printable(to);
+        format!("moved the former file to {to}, because it or the node does not say which store it is from\n")
+    });
+    let (n_items, history) = (check.n_items(), check.left_out().history());
+    let (file, moved, remarks) = (Printable(file), moved.unwrap_or_default(), remarks(&check));
+    Ok(format!(
+        "saved {n_items} items in {file}\n{history}{moved}{remarks}"
+    ))
+}
+
+/// The lines about what a backup lacks.
+fn remarks(check: &Check) -> String {
+    let secrets = check.left_out().secrets();
+    let secrets = secrets.map(|secrets| format!("left out: {secrets}\n"));
+    secrets.unwrap_or_default() + check.origin().and_then(Origin::warning).unwrap_or_default()
 }
 
 /// Copies the backup of a node, and checks that it is whole. `file` is `None` for standard output.
