@@ -241,3 +241,63 @@ async fn a_namespace_is_found_by_id_or_name_and_marked_as_production_at_each_nod
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn de_21_a_forwarded_request_is_no_operator_of_a_default_node() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    cluster.all_vote().await;
+    let (node, api) = (cluster.node(0), Api::of(cluster.node(0)));
+    let token = api
+        .post("token?name=remote", json!({"roles": ["ROLE_ADMIN"]}))
+        .await?;
+    let token = token["token"].as_str().unwrap_or_default();
+    let http = node.http();
+    let calls = [
+        (Method::GET, "/rollcall/backup"),
+        (Method::GET, "/rollcall/v1/backup"),
+        (Method::GET, "/rollcall/v1/audit"),
+        (
+            Method::POST,
+            "/rollcall/users?username=stranger&roles=ROLE_VIEWER",
+        ),
+        (
+            Method::PUT,
+            "/nacos/v1/ns/operator/switches?entry=pushEnabled&value=true",
+        ),
+    ];
+    for (method, path) in calls {
+        let request = || http.request(method.clone(), path);
+        for header in [
+            "X-Forwarded-For",
+            "X-Forwarded-Host",
+            "X-Real-IP",
+            "Forwarded",
+            "Via",
+        ] {
+            let reply = http.send(request().header(header, "127.0.0.1")).await?;
+            ensure!(
+                [401, 403].contains(&reply.status) && reply.text.contains("through a proxy"),
+                "{path} with {header}: {reply:?}"
+            );
+        }
+        let signed = request()
+            .header("X-Forwarded-For", "192.0.2.1")
+            .bearer_auth(token);
+        http.send(signed).await?.with_status(200)?;
+    }
+    http.call("GET /rollcall/backup").await?.with_status(200)?;
+
+    let forwarded =
+        |request: reqwest::RequestBuilder| http.send(request.header("X-Forwarded-For", "192.0.2.1"));
+    let session = forwarded(api.request(Method::GET, "session")).await?.json()?;
+    ensure!(
+        session["mayAdminister"] == false && session["may"]["operate"] == false,
+        "{session}"
+    );
+    let publication = || http.publication("G", "a", "1");
+    forwarded(publication()).await?.with_status(200)?;
+    forwarded(publication().header("Rollcall-Override-Rule", "hotfix"))
+        .await?
+        .with_status(403)?;
+    Ok(())
+}

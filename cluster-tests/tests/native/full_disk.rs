@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::command_line::rollcall;
 use cluster_tests::{Cluster, Instance, Node, Service, eventually};
 use futures_util::future::try_join_all;
 
@@ -50,7 +51,10 @@ async fn logged(node: &Node, text: &str) {
 
 async fn naming_works_and_the_store_says_why_not(node: &Node) -> Result<()> {
     let (http, service) = (node.http(), Service::new("meanwhile"));
-    http.create_service(&service, true).await?;
+    let create = "POST /nacos/v1/ns/service?serviceName=meanwhile&ephemeral=true";
+    http.call(create)
+        .await?
+        .refused(500, "in effect, but not stored")?;
     http.register(&service, &Instance::at("10.0.0.1", 80).patient())
         .await?
         .ok()?;
@@ -87,6 +91,38 @@ async fn all_recovers(node: &Node) -> Result<()> {
         let call = format!("POST /nacos/v1/ns/service?serviceName={name}");
         node.http().call(&call).await?.refused(400, "already exists")?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn de_24_an_operator_setting_is_acknowledged_only_if_a_disk_or_another_member_has_it() -> Result<()> {
+    let cluster = Cluster::builder(2)
+        .disk(0)
+        .flag("--gate-limit", "2s")
+        .start()
+        .await;
+    let node = cluster.node(0);
+    let add = async |id| rollcall(node, &["namespaces", "add", id]).await;
+    node.disk().leave_no_room_for("operator-")?;
+    add("shared").await?.ok()?;
+    cluster.node(1).terminate();
+    cluster.node(1).wait_exit(6 * SOON).await;
+    add("lonely").await?.refused("in effect, but not stored")?;
+    let listed = async || rollcall(node, &["namespaces"]).await?.ok();
+    ensure!(listed().await?.contains("lonely"));
+
+    node.disk().make_room()?;
+    add("stored").await?.ok()?;
+    node.kill();
+    node.start();
+    node.ready().await;
+    let listed = listed().await?;
+    ensure!(
+        ["shared", "lonely", "stored"]
+            .iter()
+            .all(|id| listed.contains(id)),
+        "{listed}"
+    );
     Ok(())
 }
 

@@ -241,6 +241,8 @@ pub struct Call<'a> {
     pub identity: &'a Identity,
     /// True when a setting asks for a login on this path, even if clients need none.
     pub needs_login: bool,
+    /// True when a proxy has passed the call on. It then counts as one from another machine.
+    pub is_forwarded: bool,
 }
 
 impl Call<'_> {
@@ -253,6 +255,7 @@ impl Call<'_> {
             surface: Surface::Clients,
             identity: &ANONYMOUS,
             needs_login: false,
+            is_forwarded: false,
         }
     }
 }

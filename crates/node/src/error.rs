@@ -138,6 +138,18 @@ pub enum NodeError {
          data_dir (operator_token_file); send it as 'Authorization: Bearer <token>'"
     )]
     NoOperator(Denial),
+    /// The same at a node that has no token, because only this machine should reach it.
+    #[error(
+        "this call has come through a proxy, so it needs the token of an administrator. Call the node directly on its machine, \
+         or set operator_token_file and send that token as 'Authorization: Bearer <token>'"
+    )]
+    ForwardedOperator,
+    /// A change of operator settings is only in the memory of this node, for this reason.
+    #[error(
+        "the change is in effect, but not stored: {0}, and no other member runs. It is lost if the node stops before its disk \
+         takes it. Check the disk of data_dir"
+    )]
+    OnlyInMemory(&'static str),
     /// The sender has not logged in, or has no right for this call.
     #[error("{0}")]
     Denied(#[from] Denial),
@@ -193,6 +205,7 @@ impl NodeError {
     pub fn denial(&self) -> Option<Denial> {
         match self {
             NodeError::NoOperator(denial) | NodeError::Denied(denial) => Some(*denial),
+            NodeError::ForwardedOperator => Some(Denial::NoUser),
             _ => None,
         }
     }

@@ -158,6 +158,15 @@ impl PeerMessages {
         self.context.engine.set_impaired(is_slow, turn);
     }
 
+    /// True when another member serves, and so gets what is written here.
+    pub fn has_serving_member(&self) -> bool {
+        self.context
+            .engine
+            .members()
+            .iter()
+            .any(|member| member.is_serving())
+    }
+
     /// Takes the result of a probe that this node asked for.
     pub fn probe_done(&self, to: MemberId, result: ProbeResult, turn: &mut Turn<'_>) {
         self.context.engine.probe_done(to, result, turn);

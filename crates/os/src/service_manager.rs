@@ -12,6 +12,8 @@ pub enum Notice {
     Stopping,
     /// It lives.
     Watchdog,
+    /// Its start may take this much longer.
+    ExtendTimeout(Duration),
     /// A line for `systemctl status`.
     Status(&'static str),
 }
@@ -23,6 +25,7 @@ impl fmt::Display for Notice {
             Notice::Ready => f.write_str("READY=1"),
             Notice::Stopping => f.write_str("STOPPING=1"),
             Notice::Watchdog => f.write_str("WATCHDOG=1"),
+            Notice::ExtendTimeout(time) => write!(f, "EXTEND_TIMEOUT_USEC={}", time.as_micros()),
             Notice::Status(text) => write!(f, "STATUS={text}"),
         }
     }

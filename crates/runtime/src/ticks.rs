@@ -29,10 +29,14 @@ async fn tick(exec: Executor) {
         exec.clock().watch_steps();
         let due: Millis = exec.with_node(|node, turn| {
             if let Some(store) = exec.store() {
+                store.set_taking(true);
                 node.peers.note_disk(store.is_slow(turn.now.mono), turn);
             }
             node.tick(turn)
         });
+        if let Some(store) = exec.store() {
+            store.set_taking(false);
+        }
         let rest = exec.clock().until(due).min(TICK_MAX);
         if rest.is_zero() {
             // One tick was not enough. Let other tasks run before the next one.

@@ -1,7 +1,8 @@
 //! Tells the service manager (systemd) when the node serves, that it lives, and when it ends.
 //!
 //! The service manager kills and restarts a process that it hears nothing of for the time of its watchdog. So this says
-//! that the node lives only while the node is ticked.
+//! that the node lives only while the node is ticked. It does the same to a process whose start takes too long, and the next one would
+//! load its data from the beginning. So a node that is ticked asks for more time until it serves.
 
 use std::time::Duration;
 use std::{io, thread};
@@ -15,6 +16,10 @@ use tracing::warn;
 
 /// Time between two looks at the node.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Time between two requests for a longer start.
+const EXTENSION_INTERVAL: Millis = Millis::secs(1);
+/// The time that each asks for. A node that hangs in its start is restarted after it.
+const EXTENSION: Duration = Duration::from_mins(3);
 
 /// What the service manager can know of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,6 +35,8 @@ struct Reports {
     watchdog: Option<Millis>,
     phase: Option<Phase>,
     lived: Option<Millis>,
+    /// The tick for which the start was last extended; `None` once the start is over.
+    extended: Option<Millis>,
 }
 
 /// Reports until `stop`. Does nothing when no service manager wants reports.
@@ -63,6 +70,7 @@ impl Reports {
             watchdog,
             phase: None,
             lived: None,
+            extended: Some(Millis(0)),
         }
     }
 
@@ -86,6 +94,14 @@ impl Reports {
                     Notice::Status("sending the clients to other members"),
                 ],
             });
+        }
+        self.extended = self.extended.filter(|_| phase == Phase::Loading);
+        if self
+            .extended
+            .is_some_and(|at| last_tick.since(at) >= EXTENSION_INTERVAL)
+        {
+            self.extended = Some(last_tick);
+            due.push(Notice::ExtendTimeout(EXTENSION));
         }
         if let Some(Millis(watchdog)) = self.watchdog {
             let is_ticked = now.since(last_tick) < Millis(watchdog / 2);
@@ -120,6 +136,24 @@ mod tests {
         );
         assert_eq!(texts(&mut reports, Phase::Serving, 4, 4), [""; 0]);
         assert_eq!(texts(&mut reports, Phase::Leaving, 5, 5)[0], "STOPPING=1");
+    }
+
+    #[test]
+    fn oa6_5_a_start_is_extended_while_the_node_is_ticked_until_it_serves() {
+        let mut reports = Reports::new(None);
+        let mut is_extended = |phase, now, last_tick| {
+            let texts = texts(&mut reports, phase, now, last_tick);
+            texts.contains(&"EXTEND_TIMEOUT_USEC=180000000".to_owned())
+        };
+        assert!(is_extended(Phase::Loading, 1_100, 1_000));
+        assert!(!is_extended(Phase::Loading, 1_300, 1_200), "too early");
+        assert!(!is_extended(Phase::Loading, 60_000, 1_200), "it hangs");
+        assert!(is_extended(Phase::Loading, 3_600_000, 3_599_900));
+        assert!(!is_extended(Phase::Serving, 3_700_000, 3_699_900));
+        assert!(
+            !is_extended(Phase::Loading, 3_800_000, 3_799_900),
+            "the start is over"
+        );
     }
 
     #[test]

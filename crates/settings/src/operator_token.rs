@@ -50,7 +50,9 @@ pub enum TokenError {
 pub fn access(place: &TokenPlace) -> Result<OperatorAccess, TokenError> {
     match place {
         TokenPlace::NotNeeded => {
-            info!("operators need no token, because bind is a loopback address");
+            info!(
+                "operators need no token unless they come through a proxy, because bind is a loopback address"
+            );
             Ok(OperatorAccess::Open)
         }
         TokenPlace::Nowhere => {

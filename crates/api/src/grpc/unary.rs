@@ -327,6 +327,7 @@ impl Unary {
             surface: Surface::Clients,
             identity,
             needs_login: false,
+            is_forwarded: false,
         };
         Sender::admit(
             &self.exec,

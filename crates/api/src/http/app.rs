@@ -5,6 +5,7 @@ use std::sync::Arc;
 use rollcall_app::application::Application;
 use rollcall_app::auth::Users;
 use rollcall_app::configs::Configurations;
+use rollcall_app::request::Sender;
 use rollcall_node::Login;
 use rollcall_node::rights::Identity;
 use rollcall_platform::log::levels::LogLevels;
@@ -165,9 +166,9 @@ impl HttpApp {
             && rights.scope_with_login(identity, self.exec().now()).is_err()
     }
 
-    /// True when operators need no credentials on the native API, because only this machine reaches the node.
-    pub fn is_open_to_operators(&self) -> bool {
-        self.settings().browser_rules.checks_hosts && !self.consoles_need_login()
+    /// True when this sender may operate without credentials, because it is on this machine, and no other one reaches the node.
+    pub fn is_open_to(&self, sender: &Sender) -> bool {
+        self.settings().browser_rules.checks_hosts && !sender.is_forwarded && !self.consoles_need_login()
     }
 
     /// The build of the web console; `None` when this node serves none.

@@ -334,6 +334,9 @@ impl HttpApp {
             },
             identity: &identity,
             needs_login,
+            // Nothing else depends on it.
+            is_forwarded: (verb == Verb::Operate || is_about_users || is_audited)
+                && client_address::is_forwarded(parts),
         };
         let admitted = Sender::admit(exec, self.application().audit(), &call, from, || {
             route.call_name(operation)

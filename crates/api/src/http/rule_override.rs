@@ -39,7 +39,7 @@ pub(crate) fn admit(
         .node()
         .rights()
         .scope_with_login(&sender.identity, sender.admitted);
-    if !app.is_open_to_operators() && !proven.is_ok_and(|scope| scope.may(Access::Write, Subject::Users)) {
+    if !app.is_open_to(sender) && !proven.is_ok_and(|scope| scope.may(Access::Write, Subject::Users)) {
         let entry = sender.entry(call(), None).because(Denial::NoRight);
         app.application().audit().note(entry, Verdict::Refused);
         return Err(HttpError::OverrideForbidden);

@@ -234,7 +234,7 @@ impl From<NodeError> for Failure {
     fn from(error: NodeError) -> Self {
         let code = match error {
             NodeError::Param(violation) => return violation.into(),
-            NodeError::NoOperator(Denial::NoUser) => {
+            NodeError::NoOperator(Denial::NoUser) | NodeError::ForwardedOperator => {
                 return Failure::from(Denial::NoUser).reworded(error, ErrorDetail::NeedsOperatorToken);
             }
             NodeError::Denied(denial) | NodeError::NoOperator(denial) => return denial.into(),
@@ -266,7 +266,10 @@ impl From<NodeError> for Failure {
             | NodeError::Outdated { .. }
             | NodeError::OlderMembers(_)
             | NodeError::NotStored(_) => ErrorCode::Unavailable,
-            NodeError::UnknownConnection | NodeError::NotNaming(_) => ErrorCode::Internal,
+            // Not `Unavailable`, which callers repeat.
+            NodeError::OnlyInMemory(_) | NodeError::UnknownConnection | NodeError::NotNaming(_) => {
+                ErrorCode::Internal
+            }
         };
         ApiError::new(code, error).into()
     }

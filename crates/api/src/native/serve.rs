@@ -20,6 +20,7 @@ use rollcall_node::{Call, CallChannel, Subject, Verb};
 
 use crate::http::app::HttpApp;
 use crate::http::request::body::{RequestBody, discard};
+use crate::http::request::client_address;
 use crate::http::request::params::{BodyKind, Params};
 use crate::http::{allowed_risks, rule_override};
 use crate::native::failure::Failure;
@@ -170,6 +171,7 @@ async fn admit(
         surface: row.surface,
         identity: &identity,
         needs_login,
+        is_forwarded: client_address::is_forwarded(parts),
     };
     let mut sender = Sender::admit(exec, app.application().audit(), &call, from, || row.call_name())
         .map_err(|error| Failure::from(error).naming_right(row.verb, subject))?;
@@ -180,7 +182,7 @@ async fn admit(
         .rights()
         .scope_with_login(&identity, exec.now())
         .unwrap_or_default();
-    sender.may_operate = app.is_open_to_operators() || proven.may(Access::Write, Subject::Cluster);
+    sender.may_operate = app.is_open_to(&sender) || proven.may(Access::Write, Subject::Cluster);
     let said = parts
         .headers
         .get(AUTHOR)

@@ -322,9 +322,11 @@ impl From<&NodeError> for HttpFailure {
                 denial: Some(*denial),
                 ..Self::page(status_of(*denial), text)
             },
-            NodeError::NoOperator(_) => Self::text(StatusCode::FORBIDDEN, text).with(Code::DENIED),
+            NodeError::NoOperator(_) | NodeError::ForwardedOperator => {
+                Self::text(StatusCode::FORBIDDEN, text).with(Code::DENIED)
+            }
             NodeError::NotStored(_) | NodeError::OlderMembers(_) => Self::caused(text),
-            NodeError::UnknownConnection | NodeError::NotNaming(_) => {
+            NodeError::OnlyInMemory(_) | NodeError::UnknownConnection | NodeError::NotNaming(_) => {
                 Self::text(StatusCode::INTERNAL_SERVER_ERROR, text)
             }
         }
@@ -398,10 +400,11 @@ impl From<&NodeError> for GrpcFailure {
                 denial: Some(*denial),
                 ..Self::error(500, 403, text).typed()
             },
-            NodeError::NoOperator(_) => Self::error(403, 403, text),
+            NodeError::NoOperator(_) | NodeError::ForwardedOperator => Self::error(403, 403, text),
             // `Limited` happens only over HTTP.
             NodeError::NotStored(_)
             | NodeError::OlderMembers(_)
+            | NodeError::OnlyInMemory(_)
             | NodeError::Page(_)
             | NodeError::Limited(_) => Self::error(500, 500, text),
         }

@@ -1,8 +1,10 @@
 //! Serves a change of any API, and writes its entry in the audit log.
 
 use std::cell::Cell;
+use std::future::poll_fn;
 use std::pin::pin;
 
+use rollcall_node::NodeError;
 use rollcall_node::rights::Denial;
 
 use crate::application::Application;
@@ -29,17 +31,30 @@ pub(crate) fn note_forbidden_item() {
 
 /// Waits for `work`, and writes `entry` with what has changed of the `targets`. `outcome` adds the notes of the handler to
 /// the entry, and returns its failure. The entry is written also when the caller goes away.
-pub async fn run_change<T>(
+pub async fn run_change<T, E: From<NodeError>>(
     app: &Application,
     entry: Entry,
     targets: Vec<Target>,
-    work: impl Future<Output = T>,
-    outcome: impl FnOnce(&T, &mut Entry) -> Option<ChangeFailure>,
-) -> T {
+    work: impl Future<Output = Result<T, E>>,
+    outcome: impl FnOnce(&Result<T, E>, &mut Entry) -> Option<ChangeFailure>,
+) -> Result<T, E> {
     let mut begun = app.audit().begin(entry);
     let (node, table) = (app.executor().node(), app.configurations().table());
     let mut work = pin!(HAS_FORBIDDEN_ITEM.scope(Cell::new(false), work));
-    let (result, changed) = Target::around(targets, node, table, work.as_mut()).await;
+    let mut sets_operator_data = false;
+    let watched = poll_fn(|context| {
+        let before = node.registry().n_durable();
+        let polled = work.as_mut().poll(context);
+        sets_operator_data |= node.registry().n_durable() != before;
+        polled
+    });
+    let (mut result, changed) = Target::around(targets, node, table, pin!(watched)).await;
+    if sets_operator_data
+        && result.is_ok()
+        && let Err(error) = check_stored(app).await
+    {
+        result = Err(error.into());
+    }
     let failed = outcome(&result, &mut begun.entry);
     begun.entry.changes.extend(changed);
     let is_forbidden = work.take_value().is_some_and(Cell::into_inner)
@@ -56,4 +71,16 @@ pub async fn run_change<T>(
     };
     begun.end(verdict).await;
     result
+}
+
+/// Checks that the changes of operator data outlast this process. Another member that serves gets them at once, and keeps them.
+async fn check_stored(app: &Application) -> Result<(), NodeError> {
+    let (exec, node) = (app.executor(), app.executor().node());
+    match exec.store() {
+        Some(file) if !node.peers.has_serving_member() => file
+            .stored(node.registry())
+            .await
+            .map_err(NodeError::OnlyInMemory),
+        _ => Ok(()),
+    }
 }

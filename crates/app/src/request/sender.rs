@@ -22,6 +22,8 @@ pub struct Sender {
     pub identity: Identity,
     /// Address of the sender.
     pub from: IpAddr,
+    /// As [`Call::is_forwarded`].
+    pub is_forwarded: bool,
     /// What the sender may do.
     pub scope: Scope,
     /// What the request does.
@@ -43,6 +45,7 @@ impl Default for Sender {
         Sender {
             identity: Identity::default(),
             from: Ipv4Addr::UNSPECIFIED.into(),
+            is_forwarded: false,
             scope: Scope::Nothing,
             access: Access::Read,
             may_operate: false,
@@ -80,6 +83,7 @@ impl Sender {
             scope: admitted?.scope,
             identity: call.identity.clone(),
             from,
+            is_forwarded: call.is_forwarded,
             access: access_of(call.verb),
             may_operate: false,
             said_name: None,

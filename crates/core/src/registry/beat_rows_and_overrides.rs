@@ -315,7 +315,7 @@ impl Registry {
             value: value.clone(),
         };
         if kind == VersionedKind::Override {
-            self.durable.push(op());
+            self.push_durable(op());
             self.record_override(edit, key, &value);
         }
         let own = (author == Author::This).then(op);

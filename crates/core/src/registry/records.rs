@@ -102,7 +102,7 @@ impl Registry {
         if matches!(key, RecordKey::Switch(_)) {
             self.records.n_switched.fetch_add(1, Ordering::Release);
         }
-        self.durable.push(op.clone());
+        self.push_durable(op.clone());
         match author {
             Author::This => {
                 let delta = own_delta.wrapping_add(more);

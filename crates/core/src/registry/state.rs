@@ -87,7 +87,9 @@ pub struct Registry {
     /// For each bucket, the services that have something that expires.
     pub(super) to_clean: Vec<Mutex<BTreeSet<ServiceKey>>>,
     /// Changes of operator data since the last call of [`Registry::take_durable`].
-    pub(super) durable: FlaggedQueue<RowOp>,
+    durable: FlaggedQueue<RowOp>,
+    /// The number of such changes since the start.
+    n_durable: AtomicU64,
     /// Connections whose living rows were deregistered since the last call of [`Registry::take_deregistered`].
     pub(super) deregistered: FlaggedQueue<DeregisteredHolder>,
 }
@@ -141,6 +143,7 @@ impl Registry {
             change_counts: ChangeCounts::new(),
             to_clean: (0..N_BUCKETS).map(|_| Mutex::default()).collect(),
             durable: FlaggedQueue::new(),
+            n_durable: AtomicU64::new(0),
             deregistered: FlaggedQueue::new(),
         }
     }
@@ -256,6 +259,16 @@ impl Registry {
     /// on disk. Only one task may do so, or an older change could overtake a newer one.
     pub fn take_durable(&self) -> Vec<RowOp> {
         self.durable.take()
+    }
+
+    pub(super) fn push_durable(&self, op: RowOp) {
+        self.durable.push(op);
+        self.n_durable.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// A number that rises with each change of overrides and records.
+    pub fn n_durable(&self) -> u64 {
+        self.n_durable.load(Ordering::Relaxed)
     }
 
     /// True when [`Registry::take_durable`] has changes.

@@ -5,7 +5,7 @@ use std::fmt;
 /// Who may operate the cluster, beside users with a role for that.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum OperatorAccess {
-    /// Everybody who reaches the node. Only for a node that other machines cannot reach.
+    /// Everybody who reaches the node without a proxy. Only for a node that other machines cannot reach.
     #[default]
     Open,
     /// Callers with this token, and other members.

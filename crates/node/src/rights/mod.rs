@@ -152,7 +152,8 @@ impl Rights {
             });
         }
         let needs_login = self.login == Login::On || call.needs_login;
-        if !needs_login && (!operates || self.operators == OperatorAccess::Open) {
+        let is_open = self.operators == OperatorAccess::Open;
+        if !needs_login && (!operates || (is_open && !call.is_forwarded)) {
             let warning = (self.login == Login::Warn)
                 .then(|| self.judge(call, now).err())
                 .flatten();
@@ -175,6 +176,7 @@ impl Rights {
                 self.not_operators.add_many(operates.into());
                 match needs_login || denial == Denial::Unavailable {
                     true => Err(NodeError::Denied(denial)),
+                    false if is_open && denial == Denial::NoUser => Err(NodeError::ForwardedOperator),
                     false => Err(NodeError::NoOperator(denial)),
                 }
             }

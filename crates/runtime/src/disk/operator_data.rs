@@ -1,8 +1,7 @@
 //! Operator data on disk, in one redb file. One thread writes the file.
 //!
-//! No request waits for the disk. While the disk is busy, later changes of a key replace earlier ones, so the number
-//! of waiting changes has a limit. A failed write is repeated. For a few milliseconds after the answer to an operator,
-//! a change is only in the memory of the members.
+//! While the disk is busy, later changes of a key replace earlier ones, so the number of waiting changes has a limit. A failed write
+//! is repeated. A request waits for the disk only at a node without other members, by [`OperatorDataFile::stored`].
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,13 +9,15 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use parking_lot::{Condvar, Mutex};
 use redb::Database;
-use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
+use rollcall_core::registry::{IndexedTombstone, Registry, RowOp, TombstoneExpiry};
 use rollcall_core::{Count, Millis, Now};
 use rollcall_os::files::{FileId, absolute, make_private_directory, sync_directory_of};
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
+use tokio::time::{sleep, timeout};
 use tracing::{error, info};
 
 use super::operator_data_error::{AccessError, OperatorDataError};
@@ -26,6 +27,8 @@ use super::tombstone_purge::Purge;
 
 /// Pause after a failed write.
 const WRITE_BACKOFF: Duration = Duration::from_secs(1);
+/// Time between two looks of a request that waits for the disk.
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// Longest time of a normal write. If a write takes longer, other members take over the services of this member.
 const SLOW_WRITE_THRESHOLD: Millis = Millis::secs(2);
 /// Time for which the disk counts as slow after the end of a slow write.
@@ -34,6 +37,10 @@ const SLOW_HOLD_DOWN: Millis = Millis::secs(10);
 #[derive(Debug, Default)]
 struct Waiting {
     batch: Batch,
+    /// The number of calls of [`OperatorDataFile::keep`]; those whose changes were tried; and those whose changes are written.
+    n_kept: u64,
+    n_tried: u64,
+    n_stored: u64,
     is_closed: bool,
     /// The batch stays in memory, because the node has not loaded the file's rows, and would overwrite newer ones.
     is_paused: bool,
@@ -81,6 +88,8 @@ struct Shared {
     /// The file that takes the writes; `None` while it is set aside.
     file_id: Mutex<Option<FileId>>,
     is_lost: AtomicBool,
+    /// True while changes may have left the registry, and have not come here yet.
+    is_taking: AtomicBool,
 }
 
 /// Measures the speed of the disk, with regular checks of the current write.
@@ -198,8 +207,41 @@ impl OperatorDataFile {
 
     /// Takes operations to store. Never waits.
     pub fn keep(&self, ops: &[RowOp]) {
-        self.shared.waiting.lock().batch.extend(encoded(ops));
+        let mut waiting = self.shared.waiting.lock();
+        waiting.batch.extend(encoded(ops));
+        waiting.n_kept += 1;
         self.shared.is_wanted.notify_one();
+    }
+
+    /// Brackets the tick, which brings changes from the registry to [`OperatorDataFile::keep`].
+    pub(crate) fn set_taking(&self, is_taking: bool) {
+        self.shared.is_taking.store(is_taking, Ordering::SeqCst);
+    }
+
+    /// Waits until the file has all changes that `registry` has now.
+    ///
+    /// # Errors
+    /// Why it has not.
+    #[inline(never)]
+    pub fn stored<'a>(&'a self, registry: &'a Registry) -> BoxFuture<'a, Result<(), &'static str>> {
+        let storing = async {
+            while registry.has_durable() || self.shared.is_taking.load(Ordering::SeqCst) {
+                sleep(POLL_INTERVAL).await;
+            }
+            let wanted = self.shared.waiting.lock().n_kept;
+            while self.shared.waiting.lock().n_tried < wanted {
+                sleep(POLL_INTERVAL).await;
+            }
+            match self.shared.waiting.lock().n_stored >= wanted {
+                true if self.problem().is_some() => Err("the file of operator settings was deleted or moved"),
+                true => Ok(()),
+                false => Err("the disk has refused the write"),
+            }
+        };
+        Box::pin(async {
+            let stored = timeout(Duration::from_millis(SLOW_WRITE_THRESHOLD.0), storing).await;
+            stored.unwrap_or(Err("the disk has not taken the write in time"))
+        })
     }
 
     fn change(&self, change: impl FnOnce(&mut Waiting)) {
@@ -326,9 +368,9 @@ fn write_loop(
             shared.is_wanted.wait(&mut waiting);
         }
         let is_last = waiting.is_closed;
-        let batch = match waiting.is_paused {
-            true => Batch::new(),
-            false => std::mem::take(&mut waiting.batch),
+        let (batch, n_kept) = match waiting.is_paused {
+            true => (Batch::new(), waiting.n_stored),
+            false => (std::mem::take(&mut waiting.batch), waiting.n_kept),
         };
         let tenure = waiting.tenure.filter(|_| waiting.tenure != waiting.stored_tenure);
         let (aside, purge) = (waiting.aside.clone(), waiting.purge.take().filter(|_| !is_last));
@@ -349,6 +391,7 @@ fn write_loop(
                 closed => closed.insert(reopen(path)?),
             };
             write(open, &[], &batch, tenure).map_err(failed)?;
+            shared.waiting.lock().n_stored = n_kept;
             let rest = purge
                 .map_or(Ok(None), |purge| {
                     purge.step(open, path, &shared.tombstones_deleted)
@@ -360,6 +403,7 @@ fn write_loop(
             Ok(())
         });
         shared.under_way.store(0, Ordering::Relaxed);
+        shared.waiting.lock().n_tried = n_kept;
         let failure = written.flatten().err();
         match (std::mem::replace(&mut is_failing, failure.is_some()), &failure) {
             (false, Some(reason)) => {

@@ -124,6 +124,7 @@ async fn register(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
             surface: Surface::Clients,
             identity: &sender.identity,
             needs_login: false,
+            is_forwarded: false,
         };
         let name = || "POST /v3/client/ai/mcp/endpoints".to_owned();
         Sender::admit(app.exec(), app.application().audit(), &call, sender.from, name)?;

@@ -64,6 +64,7 @@ fn check_lists_follow(app: &HttpApp) -> Result<(), NodeError> {
         surface: Surface::Clients,
         identity: &ANONYMOUS,
         needs_login: false,
+        is_forwarded: false,
     };
     match app.exec().node().admission.admit(&call, app.exec().now()) {
         Ok(_) | Err(NodeError::Leaving) => Ok(()),

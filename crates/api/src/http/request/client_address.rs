@@ -42,6 +42,16 @@ pub(crate) fn nearest_address(parts: &Parts) -> IpAddr {
     address_of(parts).nearest()
 }
 
+/// True when a request has a header that proxies add, or comes from another machine, as a PROXY header may say.
+pub(crate) fn is_forwarded(parts: &Parts) -> bool {
+    let is_of_proxy =
+        |name: &str| name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip" | "via");
+    parts.headers.keys().any(|name| is_of_proxy(name.as_str()))
+        || address_of(parts)
+            .own()
+            .is_some_and(|ip| !ip.to_canonical().is_loopback())
+}
+
 fn address_of(parts: &Parts) -> CallerAddress {
     let transport = parts.extensions.get::<Arc<Transport>>();
     transport.map_or(CallerAddress::Unreadable, |transport| {

@@ -13,6 +13,7 @@ use rollcall_app::auth::accounts::shown_user;
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
 use rollcall_app::auth::login::LoginError;
 use rollcall_app::auth::sign_out;
+use rollcall_app::request::Sender;
 use rollcall_node::rights::{Access, Denial, Identity};
 use rollcall_node::{Login, Subject, Verb};
 use rollcall_users::validation::{self, UserError};
@@ -56,7 +57,7 @@ impl From<LoginError> for Failure {
     }
 }
 
-fn session(app: &HttpApp, identity: &Identity) -> Session {
+fn session(app: &HttpApp, sender: &Sender, identity: &Identity) -> Session {
     let (node, rights) = (app.exec().node(), app.exec().node().rights());
     let mode = match rights.login() {
         Login::Off if !app.consoles_need_login() => AuthMode::Off,
@@ -73,10 +74,10 @@ fn session(app: &HttpApp, identity: &Identity) -> Session {
         may: May {
             read: is_open || proven.may(Access::Read, Subject::Cluster),
             write: is_open || operates,
-            operate: app.is_open_to_operators() || operates,
+            operate: app.is_open_to(sender) || operates,
         },
-        may_administer: app.is_open_to_operators() || proven.may(Access::Write, Subject::Users),
-        may_audit: app.is_open_to_operators() || proven.may(Access::Read, Subject::AuditLog),
+        may_administer: app.is_open_to(sender) || proven.may(Access::Write, Subject::Users),
+        may_audit: app.is_open_to(sender) || proven.may(Access::Read, Subject::AuditLog),
         needs_administrator: rights.has_accounts() && !app.users().directory().has_administrator(),
         cluster: app.settings().cluster_name.clone(),
         node: node.address().to_owned(),
@@ -101,7 +102,7 @@ fn set_cookie(
 }
 
 async fn get(request: Request<GetSession>) -> Result<Session, Failure> {
-    Ok(session(&request.app, &request.sender.identity))
+    Ok(session(&request.app, &request.sender, &request.sender.identity))
 }
 
 async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
@@ -147,7 +148,7 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
         has_tls,
         &notes,
     );
-    Ok(session(&app, &begun.identity))
+    Ok(session(&app, &sender, &begun.identity))
 }
 
 async fn sign_out(request: Request<SignOut>) -> Result<(), Failure> {

@@ -30,6 +30,7 @@ pub(super) fn serves(app: &Application) -> bool {
         surface: Surface::Operators,
         identity: &Identity::Member,
         needs_login: false,
+        is_forwarded: false,
     };
     node.is_ready() && node.admission.admit(&read, app.executor().now()).is_ok()
 }
