@@ -92,6 +92,13 @@ impl StoredProposals {
         self.open.complete();
     }
 
+    /// True when an open or a closed proposal is about this namespace.
+    pub fn has_any_in(&self, namespace: &str) -> bool {
+        let is_in = |proposal: &Proposal| proposal.files.first().key.namespace == namespace;
+        self.open.all().values().any(|open| is_in(open))
+            || self.closed.all().values().any(|closed| is_in(&closed.proposal))
+    }
+
     /// The proposal with this id. The caller may have learnt of it at a member that is ahead of this one.
     pub(super) async fn find(&self, id: u64) -> Result<Option<StoredProposal>, StoreError> {
         let get = || {

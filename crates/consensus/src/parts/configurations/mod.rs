@@ -38,8 +38,8 @@ pub use self::history::{ChangeKind, Entry, Recorded, first_number, version_of};
 pub(in crate::parts) use self::publish::{edit, holds, release, releases};
 pub(crate) use self::queries::visit_sizes;
 pub use self::queries::{
-    Text, entries, entry, has_had_any, history_end, md5_after, oldest_entry, recorded, recorded_before,
-    recorded_in, text,
+    Text, entries, entry, has_had_any, has_history_in, history_end, md5_after, oldest_entry, recorded,
+    recorded_before, recorded_in, text,
 };
 pub use self::reverts::was_undone;
 use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};

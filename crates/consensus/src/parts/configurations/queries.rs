@@ -159,6 +159,19 @@ pub fn md5_after(rows: &dyn ReadRows, number: u64, of: &Recorded) -> Result<Opti
     Ok(None)
 }
 
+/// True when the history has an entry of this namespace.
+///
+/// # Errors
+/// As [`text`].
+pub fn has_history_in(rows: &dyn ReadRows, namespace: &str) -> Result<bool, RowsError> {
+    let (prefix, mut is_found) = (postcard::to_vec(&namespace)?, false);
+    rows.scan(&full_key(CONFIGURATION_HISTORY_OF, &prefix), &mut |_, _| {
+        is_found = true;
+        ControlFlow::Break(())
+    })?;
+    Ok(is_found)
+}
+
 /// The numbers of all entries about a configuration, the newest first.
 ///
 /// # Errors
