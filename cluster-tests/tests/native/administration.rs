@@ -301,3 +301,61 @@ async fn de_21_a_forwarded_request_is_no_operator_of_a_default_node() -> Result<
         .with_status(403)?;
     Ok(())
 }
+
+#[tokio::test]
+async fn de_22_a_namespace_inherits_nothing_of_a_removed_one_unless_its_creator_insists() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    cluster.all_vote().await;
+    let (node, api) = (cluster.node(0), Api::of(cluster.node(0)));
+    let run = async |line: &str| rollcall(node, &Vec::from_iter(line.split(' '))).await;
+    // Neither a permission in advance, nor one for all namespaces, nor earlier use is a leftover.
+    for resource in ["granted:*:*", "*:*:*"] {
+        let path = format!("permission?role=team&resource={resource}&action=r");
+        api.call(Method::POST, &path, None).await?.with_status(200)?;
+    }
+    let first = json!({"content": "password", "baseVersion": "0"});
+    let published = api
+        .put("configuration?namespace=used&name=a", first.clone())
+        .await?;
+    for id in ["granted", "used", "proposed", "clean"] {
+        run(&format!("namespaces add {id}")).await?.ok()?;
+    }
+    let token = api
+        .post("token?name=author", json!({"roles": ["ROLE_ADMIN"]}))
+        .await?;
+    let author = api.with_token(token["token"].as_str().unwrap_or_default());
+    author.post("proposal?namespace=proposed&name=a", first).await?;
+    let version = published["version"].as_str().unwrap_or_default();
+    api.delete(&format!(
+        "configuration?namespace=used&name=a&baseVersion={version}"
+    ))
+    .await?;
+    for id in ["granted", "used", "proposed", "clean"] {
+        api.delete(&format!("namespace?namespace={id}")).await?;
+    }
+
+    run("namespaces add clean").await?.ok()?;
+    for (id, left) in [
+        ("granted", "permissions"),
+        ("used", "history"),
+        ("proposed", "proposals"),
+    ] {
+        let refused = run(&format!("namespaces add {id}")).await?;
+        refused.refused(&format!("has left {left}, which"))?;
+        refused.refused("--allow reused-namespace")?;
+        for path in [
+            "v1/console/namespaces?customNamespaceId",
+            "v3/admin/core/namespace?namespaceId",
+        ] {
+            let reply = node
+                .http()
+                .call(&format!("POST /nacos/{path}={id}&namespaceName=other"))
+                .await?;
+            reply.refused(409, "Rollcall-Allow: reused-namespace")?;
+        }
+    }
+    run("namespaces add used --allow reused-namespace").await?.ok()?;
+    api.delete("permission?role=team&resource=granted:*:*&action=r")
+        .await?;
+    run("namespaces add granted").await?.ok().map(drop)
+}

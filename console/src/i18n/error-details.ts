@@ -64,6 +64,7 @@ const CHINESE: Translations<Detail> = {
   cutOffListeners: ({ count, listeners, resource }) =>
     `${count} 个监听者将无法再获取此配置${listeners.length > 0 ? `（${listeners.join('、')}）` : ''}，它们需要具备 ${resource} 读权限的机器令牌`,
   clearText: '该配置已加密，而新内容没有密钥：它会以明文保存，或无法解密',
+  reusedNamespace: '已删除的同 ID 命名空间留有权限、历史或提案，新命名空间会继承它们',
   withdrawnContent: '上一次分批发布已撤回此内容，再次发布会影响下一个进程',
 
   signInRequired: '请先登录',

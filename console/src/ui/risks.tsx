@@ -12,6 +12,7 @@ export const RISKS: Partial<Record<Schema['ErrorDetail']['code'], string>> = {
   cutOffListeners: 'cut-off-listeners',
   clearText: 'clear-text',
   withdrawnContent: 'withdrawn-content',
+  reusedNamespace: 'reused-namespace',
 };
 
 type Detail = Schema['ErrorDetail'] | null | undefined;

@@ -76,6 +76,8 @@ pub enum ErrorDetail {
     ClearText,
     /// The last rollout has withdrawn this content. `Rollcall-Allow: withdrawn-content` starts another one.
     WithdrawnContent,
+    /// A removed namespace with this id has left permissions, history or proposals. `Rollcall-Allow: reused-namespace` creates it anyway.
+    ReusedNamespace,
 
     /// The caller has shown no credentials.
     SignInRequired,

@@ -25,11 +25,13 @@ pub enum Risk {
     DefaultPassword,
     /// An import gives the holders of a role rights that they had on neither side.
     MergedRoles,
+    /// A new namespace inherits the permissions, the history or the proposals of a removed one.
+    ReusedNamespace,
 }
 
 impl Risk {
     /// All of them.
-    pub const ALL: [Risk; 10] = [
+    pub const ALL: [Risk; 11] = [
         Risk::InvalidContent,
         Risk::MisspeltReference,
         Risk::CutOffListeners,
@@ -40,6 +42,7 @@ impl Risk {
         Risk::SparseCheckout,
         Risk::DefaultPassword,
         Risk::MergedRoles,
+        Risk::ReusedNamespace,
     ];
 
     /// Its name in the flag `--allow`, and in the header `Rollcall-Allow`.
@@ -55,6 +58,7 @@ impl Risk {
             Risk::SparseCheckout => "sparse-checkout",
             Risk::DefaultPassword => "default-password",
             Risk::MergedRoles => "merged-roles",
+            Risk::ReusedNamespace => "reused-namespace",
         }
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod changes;
 pub(crate) mod production_mark;
+pub mod reuse;
 
 use std::collections::BTreeMap;
 use std::io;

@@ -6,7 +6,7 @@ use rollcall_api_types::administration::{
     CreateNamespace, ListNamespaces, Namespace, NamespaceId, NamespaceTexts, NewNamespaceId, RemoveNamespace,
 };
 
-use crate::common_flags::json;
+use crate::common_flags::{allow, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::table::{Cell, Table, cell, maybe};
@@ -26,7 +26,7 @@ enum NamespaceAction {
     #[command(arg = json())]
     List,
     /// Creates a namespace
-    #[command(visible_alias = "create", arg = json())]
+    #[command(visible_alias = "create", arg = json(), arg = allow())]
     Add {
         /// the id by which clients name it: letters, digits, - and _
         id: String,
@@ -87,7 +87,7 @@ pub(crate) async fn run(call: &Invocation, arguments: Namespaces) -> Result<Outc
                 .call::<RemoveNamespace>(&query.clone().into(), &())
                 .await?;
             note(format_args!(
-                "the permissions, history and proposals of {} stay, and a new namespace with this id inherits them",
+                "the permissions, history and proposals of {} stay, so give the next namespace another id",
                 query.namespace
             ));
             Ok(done.into())

@@ -112,6 +112,14 @@ impl RecordTable {
         self.of(key).read().get(key)?.record.clone()
     }
 
+    /// True while this member remembers the removal of a record.
+    pub fn is_removed(&self, key: &RecordKey) -> bool {
+        self.of(key)
+            .read()
+            .get(key)
+            .is_some_and(|stored| stored.record.is_none())
+    }
+
     /// The number of records of the same kind as `key`, remembered removals included. `None` when this member has
     /// `key` already.
     pub fn n_beside(&self, key: &RecordKey) -> Option<usize> {

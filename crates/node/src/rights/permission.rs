@@ -52,6 +52,11 @@ pub struct Permission {
 }
 
 impl Permission {
+    /// The id of its namespace, or a pattern of ids.
+    pub fn namespace(&self) -> &str {
+        &self.namespace
+    }
+
     /// Reads a permission in the form of Nacos.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ pub mod v3;
 
 use http::StatusCode;
 use rollcall_app::namespaces::NamespaceError;
+use rollcall_app::namespaces::reuse::{self, ReuseError};
 use rollcall_app::naming::error::RecordError;
 use rollcall_core::limits;
 use rollcall_node::NamespaceStatus;
@@ -22,7 +23,7 @@ use crate::status_codes::{Code, HttpFailure};
 handlers! {
     LIST: now list -> Data, "Lists the namespaces";
     GET: now get -> Data, "Returns one namespace", required "namespaceId";
-    CREATE: now create -> Data, "Creates a namespace", required "namespaceId namespaceName", optional "namespaceDesc";
+    CREATE: waits create -> Data, "Creates a namespace", required "namespaceId namespaceName", optional "namespaceDesc";
     UPDATE: now update -> Data, "Changes name and description of a namespace", required "namespaceId namespaceName",
         optional "namespaceDesc";
     REMOVE: now remove -> Data, "Removes name and description of a namespace. The services stay", required "namespaceId";
@@ -86,12 +87,19 @@ fn unknown(id: &str) -> RecordError {
 }
 
 /// Creates a namespace. Returns the id if it is taken.
-fn create_unless_taken(
+async fn create_unless_taken(
     app: &HttpApp,
+    params: &Params,
     id: Option<&str>,
     name: &str,
     desc: &str,
 ) -> Result<Option<SmolStr>, HttpFailure> {
+    reuse::check(app.application(), params.sender(), id)
+        .await
+        .map_err(|error| match error {
+            ReuseError::Leftovers { .. } => HttpFailure::text(StatusCode::CONFLICT, error.to_string()),
+            ReuseError::Store(_) => HttpFailure::text(StatusCode::SERVICE_UNAVAILABLE, error.to_string()),
+        })?;
     match app.application().namespaces().create(id, name, desc) {
         Ok(_) => Ok(None),
         Err(NamespaceError::Exists(id)) => Ok(Some(id)),
@@ -150,15 +158,15 @@ fn check(api: Api, id: &str, name: &str, desc: &str) -> Result<(), HttpFailure> 
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, and for an id that is taken.
-fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    create_with(app, params, "namespaceId", true)
+async fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    create_with(app, params, "namespaceId", true).await
 }
 
 /// Creates a namespace whose id is in the parameter `id_name`. With `is_required`, this parameter must exist.
 ///
 /// # Errors
 /// As [`create`].
-pub(crate) fn create_with(
+pub(crate) async fn create_with(
     app: &HttpApp,
     params: &Params,
     id_name: &str,
@@ -174,7 +182,7 @@ pub(crate) fn create_with(
     if name.is_empty() {
         return Err(form_lacks("namespaceName"));
     }
-    if let Some(id) = create_unless_taken(app, params.get(id_name), name, desc)? {
+    if let Some(id) = create_unless_taken(app, params, params.get(id_name), name, desc).await? {
         return Err(match api {
             Api::V1 | Api::V2 => {
                 let text = format!("the namespaceId is existed, namespaceId: {id}");

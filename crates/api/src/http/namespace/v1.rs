@@ -13,7 +13,7 @@ use crate::status_codes::HttpFailure;
 handlers! {
     NAMESPACES: now namespaces -> Json, "Lists the namespaces, returns one namespace, or checks whether an id exists",
         optional "show namespaceId checkNamespaceIdExist customNamespaceId";
-    CREATE: now create -> Json, "Creates a namespace", required "customNamespaceId namespaceName",
+    CREATE: waits create -> Json, "Creates a namespace", required "customNamespaceId namespaceName",
         optional "namespaceDesc";
     UPDATE: now update -> Json, "Changes name and description of a namespace", required "namespace namespaceShowName",
         optional "namespaceDesc";
@@ -62,14 +62,15 @@ fn given<'a>(params: &'a Params, name: &str) -> Result<&'a str, HttpFailure> {
 ///
 /// # Errors
 /// 400 for an illegal parameter, 500 for a missing one.
-fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let desc = params.get("namespaceDesc").unwrap_or_default();
     limits::check_namespace(params.get("customNamespaceId").unwrap_or_default())?;
     limits::check_namespace_name(params.get("namespaceName").unwrap_or_default())?;
     limits::check_namespace_desc(desc)?;
     given(params, "customNamespaceId")?;
     let name = given(params, "namespaceName")?;
-    let taken = namespace::create_unless_taken(app, params.get("customNamespaceId"), name, desc)?;
+    let taken =
+        namespace::create_unless_taken(app, params, params.get("customNamespaceId"), name, desc).await?;
     Ok(Reply::bare(&taken.is_none()))
 }
 

@@ -8,7 +8,7 @@ use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
 handlers! {
-    CREATE: now create -> Data, "Creates a namespace", required "namespaceName",
+    CREATE: waits create -> Data, "Creates a namespace", required "namespaceName",
         optional "customNamespaceId namespaceDesc";
     COUNT: now count -> Data, "Returns the number of namespaces with an id", required "namespaceId";
     EXISTS: now exists -> Data, "Checks whether a namespace exists", required "customNamespaceId";
@@ -40,6 +40,6 @@ fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`namespace::create`].
-fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    namespace::create_with(app, params, "customNamespaceId", false)
+async fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    namespace::create_with(app, params, "customNamespaceId", false).await
 }

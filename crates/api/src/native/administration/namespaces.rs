@@ -3,9 +3,10 @@
 use rollcall_api_types::administration::{
     CreateNamespace, ListNamespaces, Namespace, NamespaceId, RemoveNamespace, UpdateNamespace,
 };
-use rollcall_api_types::{Conditional, DEFAULT_NAMESPACE, Page};
+use rollcall_api_types::{ApiError, Conditional, DEFAULT_NAMESPACE, ErrorDetail, Page};
 use rollcall_app::application::Application;
 use rollcall_app::namespaces::changes;
+use rollcall_app::namespaces::reuse::{self, ReuseError};
 use rollcall_app::request::Sender;
 use rollcall_app::request::conditions::{HeldCondition, Replication, hold};
 use rollcall_node::{Subject, Verb};
@@ -41,8 +42,17 @@ async fn list(request: Request<ListNamespaces>) -> Result<Page<Namespace>, Failu
 }
 
 async fn create(request: Request<CreateNamespace>) -> Result<Namespace, Failure> {
-    let all = request.app.application().namespaces();
-    let id = changes::create(&all, request.query.namespace.as_deref(), &request.body)?;
+    let (app, id) = (request.app.application(), request.query.namespace.as_deref());
+    reuse::check(app, &request.sender, id)
+        .await
+        .map_err(|error| match error {
+            ReuseError::Store(error) => Failure::from(error),
+            error => ApiError::conflict(error)
+                .because(ErrorDetail::ReusedNamespace)
+                .into(),
+        })?;
+    let all = app.namespaces();
+    let id = changes::create(&all, id, &request.body)?;
     request.notes.parameter("namespace", &id);
     Ok(changes::find(&all, &request.sender, &id)?)
 }
