@@ -9,6 +9,7 @@
 x-node: &node
   image: rollcall
   restart: unless-stopped
+  stop_grace_period: 45s
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
