@@ -55,6 +55,9 @@ async fn the_contents_of_closed_proposals_give_way_before_the_history() -> Resul
     api.call(Method::GET, &first, None)
         .await?
         .refused(404, "dropped to make room")?;
+    let show = ["config", "proposal", "show", ids[0].as_str().unwrap_or_default()];
+    let shown = cluster_tests::command_line::rollcall(node, &show).await?;
+    ensure!(shown.code == 0 && shown.output.contains("replaced"), "{shown:?}");
     ensure!(api.all("proposals?includeClosed=true").await?.len() == 12);
     ensure!(api.all("configuration/versions?name=quiet").await?.len() == 2);
     Ok(())

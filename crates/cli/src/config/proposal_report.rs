@@ -8,7 +8,7 @@ use rollcall_api_types::review::{
     ProposalQuery, ProposalWithContent, ProposalsQuery,
 };
 use rollcall_api_types::rollouts::GetRollout;
-use rollcall_api_types::{Name, U64};
+use rollcall_api_types::{ErrorCode, Name, U64};
 use rollcall_configs::draft::kind_of;
 use rollcall_formats::differences::Typed;
 use rollcall_formats::{line_diff, syntax};
@@ -155,7 +155,18 @@ fn change(proposal: &Proposal) -> &'static str {
 pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output, CommandError> {
     let mut files = Vec::new();
     for name in listed.names() {
-        files.push(read_file(call, listed, name).await?);
+        match (read_file(call, listed, name).await, &listed.closed) {
+            // The store drops the contents of closed proposals before their outcomes.
+            (Err(refusal), Some(end)) if refusal.code == Some(ErrorCode::NotFound) => {
+                note("the content of this proposal is no longer kept");
+                return Ok(if call.json {
+                    Output::json(listed)
+                } else {
+                    outcome(listed, end)
+                });
+            }
+            (file, _) => files.push(file?),
+        }
     }
     let Some(found) = files.first() else {
         return Ok(Output::Text(String::new()));

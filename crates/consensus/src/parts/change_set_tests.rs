@@ -263,3 +263,15 @@ fn a_set_with_a_removal_adds_data_if_its_new_contents_are_larger_than_those_that
     assert!(!adds_data(vec![edit("a", 1, None), removal("b", 2)]));
     assert!(!set([removal("a", 1), removal("b", 2)]).adds_data());
 }
+
+#[test]
+fn the_proposal_behind_a_rollout_is_not_dropped_for_its_size_while_that_is_open() {
+    let mut store = Store::with_set();
+    store.write(opening());
+    let in_steps = vec1![edit("a", 1, Some("x")), edit("b", 2, Some("x"))];
+    store.write(approval(3, Effect::Rollout(start(in_steps))));
+    let n_droppable = |store: &Store| proposals::closed::sizes(&store.0).unwrap().len();
+    assert_eq!(n_droppable(&store), 0);
+    store.write(update("a", 4, rollouts::Effect::Promote));
+    assert_eq!(n_droppable(&store), 1);
+}

@@ -3,13 +3,14 @@
 //! One member chooses which of them go for their size, and the log carries the ids.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
 use super::{Closing, Dismissal, Proposal};
 use crate::parts::configurations::rules::Reach;
+use crate::parts::rollouts;
 use crate::parts::table_numbers::{CLOSED_PROPOSALS, PROPOSAL_TEXTS};
 use crate::tables::{DeserializeError, ReadRows, RowChange, RowsError, SerializeError, Tables};
 
@@ -153,8 +154,8 @@ pub(super) fn drop_text(tables: &mut Tables<'_>, id: u64) {
     }
 }
 
-/// The sizes of all closed proposals, those first that stay longest: the newest ones, and before them those that have started a
-/// rollout, because they say who may not promote it.
+/// The sizes of the closed proposals that may go, the newest first. One whose rollout is open stays, because it says who may not
+/// promote that.
 ///
 /// # Errors
 /// The disk does not answer, or its answer is damaged.
@@ -168,14 +169,25 @@ pub fn sizes(rows: &dyn ReadRows) -> Result<Vec<Size>, RowsError> {
         ControlFlow::Continue(())
     })?;
     rows.scan(&[CLOSED_PROPOSALS.0], &mut |_, row| {
-        if let Ok((Closing { id, time, .. }, ending)) = postcard::from_bytes(row) {
+        if let Ok(closed) = ClosedProposal::from_row(row) {
+            let Closing { id, time, .. } = closed.closing;
             let (row, text) = (row.len() as u64, texts.get(&id).copied().unwrap_or_default());
-            let rank = Reverse((matches!(ending, Ending::RolledOut(_)), time, id));
-            found.insert(rank, Size { id, row, text });
+            let is_rolled_out = matches!(closed.ending, Ending::RolledOut(_));
+            let rolled_out = is_rolled_out.then(|| closed.proposal.files.first().key.clone());
+            found.insert(Reverse((time, id)), (Size { id, row, text }, rolled_out));
         }
         ControlFlow::Continue(())
     })?;
-    Ok(found.into_values().collect())
+    let mut sizes = Vec::new();
+    // Only the newest proposal of a configuration can have started its open rollout.
+    let mut checked = BTreeSet::new();
+    for (size, rolled_out) in found.into_values() {
+        match rolled_out {
+            Some(key) if checked.insert(key.clone()) && rollouts::is_open(rows, &key)? => {}
+            _ => sizes.push(size),
+        }
+    }
+    Ok(sizes)
 }
 
 /// Those of `sizes` whose `part` no longer fits into `budget` bytes.
