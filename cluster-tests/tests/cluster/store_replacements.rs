@@ -70,6 +70,8 @@ async fn a_single_node_is_replaced_although_the_list_has_first_lacked_it() -> Re
     server.tell(&cluster.member_text(&[0, 1]));
     new.ready().await;
     prints(old, "status", &["has no vote", "raise expected_members"]).await;
+    let backup = new.http().call("GET /rollcall/backup").await?;
+    ensure!(backup.status == 200 && backup.text.contains("old"), "{backup:?}");
     stop(old).await?;
     new.http().eventually_publish("g", "b", "new").await;
     ensure!(new.http().call(READ).await?.text == "old");

@@ -13,7 +13,7 @@ use rollcall_consensus::parts::secrets::{self, VersionId};
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::tables::DeserializeError;
-use rollcall_consensus::{Change, Contents, Role, StoreError};
+use rollcall_consensus::{Change, Contents, StoreError};
 use rollcall_core::registry::{DataKind, Kind, N_BUCKETS, NamespaceDrain, Record, RecordKey, RowOp};
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_node::{Node, NodeError};
@@ -176,7 +176,7 @@ impl Backup {
     ) -> Result<Self, BackupError> {
         let permit = app.backups().try_take().ok_or(NodeError::OverLimit("backups"))?;
         let store = app.store();
-        if matches!(store.status().role, Role::Waiting | Role::Learner) {
+        if store.awaits_data_of_group() {
             return Err(BackupError::Incomplete);
         }
         // Otherwise a follower could seem to be behind the backup that another member has just given.

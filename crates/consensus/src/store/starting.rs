@@ -5,8 +5,9 @@ use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 
 use super::{Running, Store};
+use crate::bootstrap;
 use crate::policy::readiness::{self, Objection, Readiness};
-use crate::{bootstrap, status};
+use crate::status::{self, Role};
 
 impl Store {
     /// False when nobody has data that this node lacks: it was never in a group, no member that answers is in one, and it
@@ -53,6 +54,21 @@ impl Store {
         self.running().is_some_and(|Running { node, .. }| {
             node.state.feed().applied() == 0 && node.peers.with_store().next().is_some()
         })
+    }
+
+    /// True while this node is in no group, is a clone, or is a new member that has not applied the log up to its own joining. A
+    /// learner that has is as complete as a follower.
+    pub fn awaits_data_of_group(&self) -> bool {
+        let has_loaded = self.running().is_some_and(|Running { node, .. }| {
+            let metrics = node.metrics();
+            let joined = &metrics.committed_membership_config;
+            joined.membership().get_node(&node.id()).is_some() && metrics.last_applied >= *joined.log_id()
+        });
+        match self.status().role {
+            Role::Waiting => true,
+            Role::Learner => !has_loaded,
+            Role::Off | Role::Follower | Role::Candidate | Role::Leader => false,
+        }
     }
 
     /// The addresses of the members that have data, as long as [`Store::awaits_first_data`] holds.
