@@ -333,6 +333,7 @@ test_package() {
 tier_smoke() {
   needs_root
   with_program
+  ignored_tests --config "target.'cfg(unix)'.runner = 'unshare --mount'" --test native -- capacity::dropping::
   in_docker "$ROLLCALL_BIN" - compose
   step scripts/console-test.sh -g 'task 9:|in Chinese$'
 }

@@ -30,6 +30,14 @@ pub(crate) fn sentence(problem: &Problem) -> String {
             format!("the {message} of {node} is a well-known sample"),
             "Anybody can join. See docs/operate/tls.md#change-the-cluster-secret".into(),
         ),
+        ProblemCode::DroppedForSpace => (
+            format!(
+                "{node} has dropped {} MiB of {}, because most disks were short of space",
+                problem.count.unwrap_or_default(),
+                if message == "history" { "the history" } else { "the contents of closed proposals" }
+            ),
+            "Writes go on. Publish less often, or enlarge the volumes".into(),
+        ),
         ProblemCode::ConfigurationMissing => (
             format!(
                 "a listener has {}, which this new store has never had",
