@@ -1,5 +1,8 @@
 //! Machines behind an address server are replaced by empty ones at new addresses, as an autoscaler does.
 
+#[cfg(feature = "all")]
+mod previous_release;
+
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
@@ -127,34 +130,6 @@ async fn a_dropped_node_serves_when_it_is_listed_anew_and_those_that_dropped_it_
     server.tell(&cluster.member_text(&[0, 1]));
     cluster.node(1).ready().await;
     Ok(())
-}
-
-#[cfg(feature = "all")]
-mod previous_release {
-    use cluster_tests::{binary, earlier_release};
-
-    use super::*;
-
-    #[tokio::test]
-    #[ignore = "run by scripts/test.sh upgrade"]
-    async fn four_nodes_with_three_seats_roll_back_and_forward() -> Result<()> {
-        let (previous, server) = (earlier_release::program()?, AddressServer::start().await?);
-        let builder = Cluster::builder(4)
-            .address_server(&server)
-            .flag("--expected-members", "3");
-        let cluster = builder.flag("--address-server-interval", "500ms").start().await;
-        prints(cluster.node(0), "status", &["has no vote"]).await;
-        for program in [&previous, binary::rollcall()] {
-            for node in cluster.nodes() {
-                node.replace_program(program, AGREED).await;
-                node.ready().await;
-                node.http().eventually_publish("g", "a", &node.address()).await;
-            }
-            // The previous release needs the fourth vote, and an upgrade takes none away.
-            cluster.all_vote().await;
-        }
-        Ok(())
-    }
 }
 
 #[cfg(feature = "full")]
