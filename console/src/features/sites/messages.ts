@@ -127,7 +127,6 @@ export const siteMessages = defineMessages({
       siteDrained: () => '另一站点也已排空',
       noUsableInstance: (clusters) => `另一站点在集群 ${clusters} 中没有可用实例`,
     },
-    olderReaders: (addresses) =>
-      `${addresses} 上的读取方的 Rollcall-* 请求头被代理丢弃，其调用方不会转移。`,
+    olderReaders: (addresses) => `${addresses} 上的读取方的 Rollcall-* 请求头被代理丢弃，其调用方不会转移。`,
   },
 });
