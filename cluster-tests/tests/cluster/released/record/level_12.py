@@ -52,7 +52,8 @@ def change_sets(node: Node) -> None:
 
     log_in(node, "author")
     node.native("POST", "changes", items=second_set("published"), note="größer")
-    proposals = {topic: node.native("POST", f"proposal?name={topic}-a", items=second_set(topic)) for topic in ["open", "approved"]}
+    proposals = {topic: node.native("POST", f"proposal?name={topic}-a", items=second_set(topic))
+                 for topic in ["open", "approved"]}
     items = second_set("stepwise")
     listen(node, "stepwise-a")
     node.native("POST", "rollout?name=stepwise-a", items=items, plan={"steps": ["1"], "wait": "1h", "timed": True})
@@ -66,7 +67,8 @@ def overrides(node: Node) -> None:
     """The instance 10.0.1.N gets the N-th kind. The last one is set through the API of Nacos."""
     for number in range(1, 7):
         enabled = str(number != 2).lower()
-        node.call("POST /nacos/v1/ns/instance", serviceName="stock", ip=f"10.0.1.{number}", port="80", metadata=PATIENT, enabled=enabled)
+        node.call("POST /nacos/v1/ns/instance", serviceName="stock", ip=f"10.0.1.{number}", port="80", metadata=PATIENT,
+                  enabled=enabled)
     node.native("PATCH", f"instances?{STOCK}1", action="disable", reason="größer", duration="1h")
     node.native("PATCH", f"instances?{STOCK}2", action="enable", reason="early")
     node.native("PATCH", f"instances?{STOCK}3", action="weight", weight=5, reason="faster")
@@ -74,7 +76,8 @@ def overrides(node: Node) -> None:
     node.native("PATCH", f"instances?{STOCK}5", action="quarantine", reason="sick", duration="2h")
     node.call("PUT /nacos/v1/ns/instance", serviceName="stock", ip="10.0.1.6", port="80", weight="7", metadata=PATIENT)
     node.native("PUT", "guard?name=stock", keepFor="30s", reason="last-override")
-    wait_for("the disk", lambda: node.has_written("operator-*", b"last-override") and node.has_written("ephemeral-*", b"10.0.1.6"))
+    wait_for("the disk", lambda: node.has_written("operator-*", b"last-override")
+             and node.has_written("ephemeral-*", b"10.0.1.6"))
 
 
 def sessions(node: Node, file: Path) -> None:
@@ -82,7 +85,8 @@ def sessions(node: Node, file: Path) -> None:
 
     def call(method: str, body: object = None, **headers: str) -> str:
         data = json.dumps(body).encode() if body else None
-        request = urllib.request.Request(f"{node.base}/rollcall/v1/session", data, headers | {"X-Rollcall-Request": "1"}, method=method)
+        request = urllib.request.Request(f"{node.base}/rollcall/v1/session", data, headers | {"X-Rollcall-Request": "1"},
+                                         method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             return str(response.headers["Set-Cookie"].partition(";")[0])
 
