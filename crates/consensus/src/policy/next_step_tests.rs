@@ -282,6 +282,14 @@ fn a_stopping_voter_waits_only_for_a_current_learner_that_stays() {
 }
 
 #[test]
+fn a_stopping_voter_stays_for_a_change_that_has_overtaken_the_introductions() {
+    let mut group = TestGroup::of(&[1, 2, 3], &[4]).stopping(&[1, 2, 3]);
+    let nodes = BTreeMap::from_iter(group.membership.nodes().map(|(id, node)| (*id, node.clone())));
+    group.membership = Membership::new(vec![ids(&[1, 2, 3]), ids(&[1, 3, 4])], nodes).unwrap();
+    assert!(group.holds_up_stop());
+}
+
+#[test]
 fn a_stop_that_would_end_the_quorum_shrinks_it_but_not_below_the_expected_number() {
     let stopping = |voters: &[NodeId], stopping: &[NodeId], expected| {
         let group = TestGroup::of(voters, &[]).stopping(stopping).expecting(expected);

@@ -130,11 +130,13 @@ pub(crate) fn holds_up_stop(view: &View) -> bool {
         Some(leader) => leader.intent().is_changing,
         None => members().any(|member| member.intent().is_changing),
     };
+    // The leader's introduction may be older than a joint configuration that has just arrived.
+    let is_joint = view.membership.get_joint_config().len() > 1;
     let is_due = view.voters().is_some_and(|voters| {
         voters.contains(&view.own)
             && answering(view, voters).all(|voter| voter.level >= LEVEL)
             && (handover(view, voters).is_some() || resignation(view, voters).is_some())
     });
     let here: Vec<NodeId> = members().map(|member| member.id).collect();
-    (is_changing || is_due) && is_quorum(&view.membership, &here)
+    (is_changing || is_joint || is_due) && is_quorum(&view.membership, &here)
 }
