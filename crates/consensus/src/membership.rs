@@ -155,7 +155,7 @@ pub enum MembershipError {
 async fn take(node: &RaftNode, step: Step) -> Result<(), MembershipError> {
     let entry = |id, address: &String| BTreeMap::from([(id, BasicNode::new(address))]);
     let change = match step {
-        Step::StepDown => {
+        Step::GiveUpLead => {
             info!("gives up the lead, because most other voters have dropped this node from their lists");
             elections::step_down(node).await;
             return Ok(());

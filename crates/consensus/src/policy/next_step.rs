@@ -17,7 +17,7 @@ const MIN_VOTERS: usize = 3;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// Lets a voter lead that the lists have not dropped. Only such a one can use its list.
-    StepDown,
+    GiveUpLead,
     /// Ends a change that an earlier leader has begun.
     Finish(BTreeSet<NodeId>),
     /// Notes the new address of a member.
@@ -39,7 +39,7 @@ pub(crate) fn next_step(view: &View) -> Option<Step> {
     };
     let can_lead = |id: NodeId| view.up_to_date.contains(&id) && view.stays(id);
     if view.lists.successors_of(view.own).any(can_lead) {
-        return Some(Step::StepDown);
+        return Some(Step::GiveUpLead);
     }
     for (id, member) in view.membership.nodes() {
         if let Some(hello) = view.hello_of(*id)

@@ -201,7 +201,7 @@ impl Model {
         let mut new = group;
         match (self.rules.next_step)(&view) {
             None => return,
-            Some(Step::StepDown) => {
+            Some(Step::GiveUpLead) => {
                 let named = successor(&view, |_| ()).map(machine);
                 return all.extend(named.and_then(|named| self.campaign(world, named)));
             }
