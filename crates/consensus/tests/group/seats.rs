@@ -50,6 +50,23 @@ async fn all_voters_may_stop_together_or_in_turn_while_enough_successors_are_rea
             cluster
                 .until_equal(n_old + n_new - 1, &[("a", b"1"), ("b", b"2")])
                 .await;
+            for node in n_old..n_old + n_new {
+                cluster.kill(node).await;
+            }
+        }
+    }
+}
+
+/// The threads of the disks decide whether the first entry of the handover overtakes the responses to a stopping voter.
+#[tokio::test(start_paused = true)]
+async fn voters_that_stop_together_stay_for_the_handover_although_messages_overtake_each_other() {
+    for round in crate::simulation::seeds(0..5) {
+        println!("round {round}");
+        let cluster = old_and_new(3, 2, false).await;
+        stop(&cluster, 0..3).await;
+        put(&cluster.store(3), "b", b"2").await;
+        for node in [3, 4] {
+            cluster.kill(node).await;
         }
     }
 }

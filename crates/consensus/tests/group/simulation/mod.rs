@@ -19,7 +19,7 @@ use self::accidents::{ACCIDENTS, Accident};
 use self::world::{FAULTS, World};
 
 /// The seeds that the environment asks for, or else `default`.
-fn seeds(default: Range<u64>) -> Range<u64> {
+pub(crate) fn seeds(default: Range<u64>) -> Range<u64> {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
     match number("ROLLCALL_SEED") {
         Some(seed) => seed..seed + 1,
