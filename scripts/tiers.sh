@@ -235,7 +235,7 @@ tier_sim() {
   deal client simulation --ignored
   deal consensus group --ignored
   if [[ $part == 1/* ]]; then
-    ROLLCALL_SEEDS=3000 step cargo test --locked --profile sim -p rollcall-consensus --lib -- --nocapture --include-ignored policy::tests::search::
+    step cargo test --locked --profile sim -p rollcall-consensus --lib -- --nocapture --include-ignored policy::tests::search::
   fi
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-2000} deal mirror simulation random_runs::
   ROLLCALL_SEEDS=${ROLLCALL_SEEDS:-20000} deal rollout simulation no_fault

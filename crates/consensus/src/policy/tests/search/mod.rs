@@ -285,11 +285,8 @@ fn a_voter_that_exits_before_its_handover_is_found() {
 fn a_learner_that_waits_for_a_seat_for_ever_is_found() {
     let rules = Rules {
         objection: |node| {
-            Some(Objection::AwaitsVote).filter(|_| {
-                node.view
-                    .voters()
-                    .is_none_or(|voters| !voters.contains(&node.view.own))
-            })
+            let votes = node.view.membership.voter_ids().any(|id| id == node.view.own);
+            (!votes).then_some(Objection::AwaitsVote)
         },
         ..REAL
     };
