@@ -11,7 +11,8 @@ from node import Node
 EXAMPLES = {
     "node": "localhost:1", "state": "healthy", "kind": "up", "since": "1h", "until": "1h", "for": "1h", "grace": "1s",
     "metadata": "a=1", "type": "text", "policy": "skip", "wait": "1s", "overlap": "1h", "sort": "name", "language": "en",
-    "timeout": "1s", "webhooks type": "member.up", "webhooks format": "slack",
+    "timeout": "1s", "webhooks type": "member.up", "webhooks format": "slack", "allow": "clear-text",
+    "rename": "-dev.yml=-prod.yml",
 }  # fmt: skip
 
 
