@@ -1,6 +1,8 @@
 //! A node on a small volume drops old data, and refuses only what would not fit without them. Needs root, and a mount namespace.
 
 use anyhow::{Result, ensure};
+use cluster_tests::command_line::rollcall_with;
+use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Cluster, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -56,7 +58,7 @@ async fn the_contents_of_closed_proposals_give_way_before_the_history() -> Resul
         .await?
         .refused(404, "dropped to make room")?;
     let show = ["config", "proposal", "show", ids[0].as_str().unwrap_or_default()];
-    let shown = cluster_tests::command_line::rollcall(node, &show).await?;
+    let shown = rollcall_with(node, TOKEN_FILE, &show).await?;
     ensure!(shown.code == 0 && shown.output.contains("replaced"), "{shown:?}");
     ensure!(api.all("proposals?includeClosed=true").await?.len() == 12);
     ensure!(api.all("configuration/versions?name=quiet").await?.len() == 2);
