@@ -1,7 +1,9 @@
 //! Puts a condition into the command that a use case writes, without the use case knowing of it.
 
+use std::fmt;
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
@@ -13,15 +15,26 @@ use crate::tables::Tables;
 use crate::writes::{WRITE_TIMEOUT, Writes};
 
 /// That a subject is still as it was read.
-#[derive(Debug)]
+#[derive(Clone)]
 pub struct Condition {
+    node: Arc<RaftNode>,
     subject: Subject,
     checksum: Option<u64>,
 }
 
+impl fmt::Debug for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} has the checksum {:?}", self.subject, self.checksum)
+    }
+}
+
 /// What has become of a condition.
 enum Progress {
-    Open(Condition),
+    Open {
+        condition: Condition,
+        /// True when the work has sent any command, which may have taken effect.
+        has_written: bool,
+    },
     /// It has held, or there is none.
     Met,
     Failed,
@@ -33,24 +46,44 @@ tokio::task_local! {
 
 impl Condition {
     /// Reads the state of a subject, and waits until all readers of the store have it.
-    pub(crate) async fn read(node: &RaftNode, subject: Subject) -> Result<Condition, StoreError> {
-        let reading = node.state.read(|rows| {
-            let checksum = Tables::read_only(rows, |tables| subject.checksum(tables))?;
-            Ok(Condition { subject, checksum })
-        });
-        let condition = (reading.await).map_err(|error| StoreError::Unreadable(error.to_string()))?;
+    pub(crate) async fn read(node: Arc<RaftNode>, subject: Subject) -> Result<Condition, StoreError> {
+        let checksum = checksum_of(&node, subject.clone()).await?;
         let feed = node.state.feed();
-        let taken = timeout(WRITE_TIMEOUT, feed.taken(feed.applied())).await;
-        taken.map(|_| condition).map_err(|_| node.no_leader())
+        if timeout(WRITE_TIMEOUT, feed.taken(feed.applied())).await.is_err() {
+            return Err(node.no_leader());
+        }
+        Ok(Condition {
+            node,
+            subject,
+            checksum,
+        })
     }
 
     /// Runs `work`, whose first write of the subject takes effect only on this condition. That write must come from the same task,
     /// or from one that [inherits](Condition::inherit) the condition.
-    /// `None`: the store has refused it, because the subject has changed.
-    pub async fn guard<T>(self, work: impl Future<Output = T>) -> Option<T> {
-        let progress = Arc::new(Mutex::new(Progress::Open(self)));
+    ///
+    /// `None`: the subject has changed, and was not written. Either the store has refused the write, or `work` has failed before it,
+    /// for example because it no longer found the subject.
+    pub async fn guard<T, E>(self, work: impl Future<Output = Result<T, E>>) -> Option<Result<T, E>> {
+        let progress = Arc::new(Mutex::new(Progress::Open {
+            condition: self.clone(),
+            has_written: false,
+        }));
         let done = CONDITION.scope(progress.clone(), work).await;
-        (!matches!(*progress.lock(), Progress::Failed)).then_some(done)
+        let is_unchecked = match *progress.lock() {
+            Progress::Failed => return None,
+            Progress::Open { has_written, .. } => !has_written && done.is_err(),
+            Progress::Met => false,
+        };
+        (!(is_unchecked && self.has_failed().await)).then_some(done)
+    }
+
+    #[inline(never)]
+    fn has_failed(self) -> BoxFuture<'static, bool> {
+        Box::pin(async move {
+            let present = checksum_of(&self.node, self.subject).await;
+            present.is_ok_and(|present| present != self.checksum)
+        })
     }
 
     /// Lets work for another task write on the condition of this task, if that has one.
@@ -63,13 +96,22 @@ impl Condition {
     }
 }
 
+async fn checksum_of(node: &RaftNode, subject: Subject) -> Result<Option<u64>, StoreError> {
+    let reading = (node.state).read(move |rows| Tables::read_only(rows, |tables| subject.checksum(tables)));
+    (reading.await).map_err(|error| StoreError::Unreadable(error.to_string()))
+}
+
 /// Writes a command, with the condition of this task if that is about its subject.
 pub(crate) async fn write(writes: &Writes, command: &Command) -> Result<Outcome, StoreError> {
-    let conditional = CONDITION.try_with(|progress| match &*progress.lock() {
-        Progress::Open(open) => Some(Command::If(
-            open.checksum,
-            Replacement::of(command, &open.subject)?,
-        )),
+    let conditional = CONDITION.try_with(|progress| match &mut *progress.lock() {
+        Progress::Open {
+            condition,
+            has_written,
+        } => {
+            *has_written = true;
+            let replacement = Replacement::of(command, &condition.subject)?;
+            Some(Command::If(condition.checksum, replacement))
+        }
         Progress::Met | Progress::Failed => None,
     });
     let conditional = conditional.ok().flatten();

@@ -320,7 +320,7 @@ impl Store {
                 .running()
                 .filter(|_| self.check_level(conditions::LEVEL).is_ok())
             {
-                Some(running) => Condition::read(&running.node, subject).await.map(Some),
+                Some(running) => Condition::read(running.node.clone(), subject).await.map(Some),
                 None => Ok(None),
             }
         })

@@ -36,7 +36,10 @@ impl HeldCondition<'_> {
     ///
     /// # Errors
     /// 409 when another member has changed the target meanwhile. The result of the use case is within.
-    pub async fn write<T>(self, use_case: impl Future<Output = T>) -> Result<T, ApiError> {
+    pub async fn write<T, E>(
+        self,
+        use_case: impl Future<Output = Result<T, E>>,
+    ) -> Result<Result<T, E>, ApiError> {
         // Both arms would hold the future of the use case, which is large.
         let use_case = Box::pin(use_case);
         match self.of_store {

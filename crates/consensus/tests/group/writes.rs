@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rollcall_consensus::parts::conditions::Subject;
 use rollcall_consensus::parts::instances::{Command as Instances, Outcome as Done};
 use rollcall_consensus::{COMMAND_MAX, Command, Outcome, Role};
 use tokio::time::{Instant, timeout};
@@ -43,6 +44,37 @@ async fn the_node_that_was_asked_shows_the_write_at_once() {
             assert_eq!(read(&cluster.store(node)).await[&name], [round]);
         }
     }
+}
+
+/// DE-23: a use case reads its subject before it writes, and fails if another member has just removed it.
+#[tokio::test(start_paused = true)]
+async fn a_failure_before_the_write_is_a_conflict_if_the_subject_has_changed() {
+    let cluster = Cluster::start(3).await;
+    cluster.settled(&[0, 1, 2]).await;
+    let (store, failure) = (cluster.store(0), Err::<(), _>("not found"));
+    let condition = async || {
+        store
+            .condition(Subject::Instance(key("a")))
+            .await
+            .unwrap()
+            .unwrap()
+    };
+    put(&store, "a", b"1").await;
+    assert_eq!(condition().await.guard(async { failure }).await, Some(failure));
+
+    let outdated = condition().await;
+    put(&cluster.store(1), "a", b"2").await;
+    cluster.until_equal(0, &[("a", b"2")]).await;
+    assert_eq!(outdated.guard(async { failure }).await, None);
+
+    let fails_after_its_write = async {
+        put(&store, "a", b"3").await;
+        failure
+    };
+    assert_eq!(
+        condition().await.guard(fails_after_its_write).await,
+        Some(failure)
+    );
 }
 
 #[tokio::test(start_paused = true)]
