@@ -32,6 +32,7 @@ use crate::ended_connections::EndedConnections;
 use crate::health_checks::Prober;
 use crate::node_driver::NodeDriver;
 use crate::node_reports;
+use crate::operator_writes;
 use crate::outgoing::{ChangedConfiguration, Outgoing};
 use crate::peer_links::PeerLinks;
 use crate::udp_push::Udp;
@@ -259,7 +260,13 @@ impl Executor {
     pub fn with_node<T>(&self, call: impl FnOnce(&Node, &mut Turn<'_>) -> T) -> T {
         let mut actions = Actions::default();
         let node = &self.0.node;
-        let result = node.run(self.now(), &mut actions, |turn| call(node, turn));
+        let result = node.run(self.now(), &mut actions, |turn| {
+            let result = call(node, turn);
+            if turn.sets_operator_data {
+                operator_writes::note();
+            }
+            result
+        });
         self.run(actions);
         result
     }

@@ -21,6 +21,7 @@ pub mod executor;
 pub mod health_checks;
 mod node_driver;
 mod node_reports;
+pub mod operator_writes;
 pub mod outgoing;
 pub mod peer_links;
 mod reserve_switch;

@@ -1,11 +1,11 @@
 //! Serves a change of any API, and writes its entry in the audit log.
 
 use std::cell::Cell;
-use std::future::poll_fn;
 use std::pin::pin;
 
 use rollcall_node::NodeError;
 use rollcall_node::rights::Denial;
+use rollcall_runtime::operator_writes;
 
 use crate::application::Application;
 use crate::audit::{Entry, Target, Verdict};
@@ -41,14 +41,9 @@ pub async fn run_change<T, E: From<NodeError>>(
     let mut begun = app.audit().begin(entry);
     let (node, table) = (app.executor().node(), app.configurations().table());
     let mut work = pin!(HAS_FORBIDDEN_ITEM.scope(Cell::new(false), work));
-    let mut sets_operator_data = false;
-    let watched = poll_fn(|context| {
-        let before = node.registry().n_durable();
-        let polled = work.as_mut().poll(context);
-        sets_operator_data |= node.registry().n_durable() != before;
-        polled
-    });
-    let (mut result, changed) = Target::around(targets, node, table, pin!(watched)).await;
+    let watched = operator_writes::watch(work.as_mut());
+    let ((mut result, sets_operator_data), changed) =
+        Target::around(targets, node, table, pin!(watched)).await;
     if sets_operator_data
         && result.is_ok()
         && let Err(error) = check_stored(app).await

@@ -314,11 +314,12 @@ impl Registry {
             stamp,
             value: value.clone(),
         };
+        let own = (author == Author::This).then(op);
         if kind == VersionedKind::Override {
             self.push_durable(op());
+            edit.sets_operator_data |= own.is_some();
             self.record_override(edit, key, &value);
         }
-        let own = (author == Author::This).then(op);
         let id = versioned_row_id(hash, kind);
         let bucket = edit.service.bucket;
         let is_live = self.set_value(edit, key, Versioned { stamp, value });

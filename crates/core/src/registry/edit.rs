@@ -72,6 +72,8 @@ pub(crate) struct Edit<'a> {
     /// True when a client or an operator has asked for this change, for example to deregister or hide rows. Then
     /// readers see the new list at once, even with a guard against empty lists.
     pub(crate) is_wanted: bool,
+    /// See [`Turn::sets_operator_data`].
+    pub(crate) sets_operator_data: bool,
     /// The provenance of the next changes, for their events and for the log.
     pub(crate) provenance: Provenance,
     /// True when the rows are loaded at the start, so that they make no events.
@@ -279,6 +281,7 @@ impl Registry {
             relisted: Vec::new(),
             defers: turn.defers,
             is_wanted: false,
+            sets_operator_data: false,
             provenance: self.provenance_in(turn, time),
             is_loading: !self.events.is_serving(),
             own: (self.me, time, turn.by.as_ref()),
@@ -288,6 +291,7 @@ impl Registry {
             edit.rows.hidden = self.records.hidden_rows(&service.key);
         }
         let result = write(&mut edit);
+        turn.sets_operator_data |= edit.sets_operator_data;
         self.publish_view(edit, &mut turn.changes);
         result
     }

@@ -103,6 +103,7 @@ impl Registry {
             self.records.n_switched.fetch_add(1, Ordering::Release);
         }
         self.push_durable(op.clone());
+        turn.sets_operator_data |= author == Author::This;
         match author {
             Author::This => {
                 let delta = own_delta.wrapping_add(more);

@@ -88,8 +88,6 @@ pub struct Registry {
     pub(super) to_clean: Vec<Mutex<BTreeSet<ServiceKey>>>,
     /// Changes of operator data since the last call of [`Registry::take_durable`].
     durable: FlaggedQueue<RowOp>,
-    /// The number of such changes since the start.
-    n_durable: AtomicU64,
     /// Connections whose living rows were deregistered since the last call of [`Registry::take_deregistered`].
     pub(super) deregistered: FlaggedQueue<DeregisteredHolder>,
 }
@@ -143,7 +141,6 @@ impl Registry {
             change_counts: ChangeCounts::new(),
             to_clean: (0..N_BUCKETS).map(|_| Mutex::default()).collect(),
             durable: FlaggedQueue::new(),
-            n_durable: AtomicU64::new(0),
             deregistered: FlaggedQueue::new(),
         }
     }
@@ -263,12 +260,6 @@ impl Registry {
 
     pub(super) fn push_durable(&self, op: RowOp) {
         self.durable.push(op);
-        self.n_durable.fetch_add(1, Ordering::Relaxed);
-    }
-
-    /// A number that rises with each change of overrides and records.
-    pub fn n_durable(&self) -> u64 {
-        self.n_durable.load(Ordering::Relaxed)
     }
 
     /// True when [`Registry::take_durable`] has changes.

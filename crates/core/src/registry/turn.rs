@@ -54,6 +54,8 @@ pub struct Turn<'a> {
     pub by: Option<Arc<Author>>,
     /// While true, rows change, but lists keep their entries until [`Registry::show_deferred`](crate::Registry::show_deferred).
     pub defers: bool,
+    /// True when this member has changed an override or a record in this turn.
+    pub sets_operator_data: bool,
     /// The provenance of the changes that are being made, if the caller knows it better than the registry.
     pub(crate) provenance: Option<Provenance>,
 }
@@ -67,6 +69,7 @@ impl<'a> Turn<'a> {
             changes: Changes::new(),
             by: None,
             defers: false,
+            sets_operator_data: false,
             provenance: None,
         }
     }
