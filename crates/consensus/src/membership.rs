@@ -30,6 +30,7 @@ use tracing::{info, warn};
 
 use crate::elections;
 use crate::error::StoreError;
+use crate::policy::elections::is_majority;
 use crate::policy::next_step::{Step, next_step};
 use crate::policy::view::View;
 use crate::raft_node::RaftNode;
@@ -67,7 +68,7 @@ pub(crate) async fn run(node: Arc<RaftNode>) {
         // A member that begins to stop now either hears of the choice, or is heard of before the second look.
         let sets_voters = matches!(step, Step::Vote(_));
         node.has_chosen_voters.store(sets_voters, Ordering::SeqCst);
-        let taken = match choose().as_ref() == Some(&step) {
+        let taken = match !sets_voters || choose().as_ref() == Some(&step) {
             true => Some(timeout(STEP_TIMEOUT, take(&node, step.clone())).await),
             false => None,
         };
@@ -229,7 +230,7 @@ async fn remove_from_settled(node: &RaftNode, id: NodeId) -> Result<(), Membersh
     }
     let mut voters: BTreeSet<NodeId> = membership.voter_ids().collect();
     if voters.remove(&id) {
-        if voters.iter().filter(|id| answers(**id)).count() * 2 <= voters.len() {
+        if !is_majority(&voters, answers) {
             return Err(MembershipError::NoQuorumLeft);
         }
         take(node, Step::Vote(voters)).await?;

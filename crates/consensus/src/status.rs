@@ -12,7 +12,7 @@ use crate::policy::seats::is_spare;
 use crate::problem::StoreProblem;
 use crate::raft_node::RaftNode;
 use crate::raft_peers::Seen;
-use crate::raft_types::{Membership, NodeId};
+use crate::raft_types::{Membership, Metrics, NodeId};
 use crate::{bootstrap, disk_guard, identity_problems, leader_reach};
 
 /// The state of the store, as this node sees it.
@@ -162,7 +162,7 @@ pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
     let leader = node.leader().map(as_text);
     let leader = members.iter().find(|member| Some(&member.id) == leader.as_ref());
     let leader = leader.map(|leader| leader.address.clone());
-    let role = role(node, metrics.state, &voters);
+    let role = role(node, &metrics);
     let mut problems = identity_problems::all(node);
     problems.extend(problems_of_replica(node, membership));
     if !node.peers.is_suspended() {
@@ -284,14 +284,14 @@ fn problems_of_members(
     problems
 }
 
-fn role(node: &RaftNode, state: ServerState, voters: &[NodeId]) -> Role {
-    match state {
+pub(crate) fn role(node: &RaftNode, metrics: &Metrics) -> Role {
+    match metrics.state {
         _ if node.log.is_pristine() || matches!(node.peers.identity_state(), IdentityState::CloneOf(_)) => {
             Role::Waiting
         }
         ServerState::Leader if node.leader().is_some() => Role::Leader,
         ServerState::Leader | ServerState::Candidate => Role::Candidate,
-        _ if voters.contains(&node.id()) => Role::Follower,
+        _ if metrics.membership_config.voter_ids().any(|id| id == node.id()) => Role::Follower,
         _ => Role::Learner,
     }
 }

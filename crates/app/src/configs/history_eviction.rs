@@ -11,6 +11,7 @@ use std::time::Duration;
 use futures_util::future::{BoxFuture, join};
 use parking_lot::Mutex;
 use rollcall_consensus::parts::configurations::{Command, eviction};
+use rollcall_consensus::parts::proposals::closed;
 use rollcall_consensus::{Allowance, StoreError};
 use rollcall_core::{Metrics, Millis};
 use rollcall_node::Value;
@@ -128,7 +129,8 @@ async fn keep_allowance(app: &Application, dropped: &Dropped) {
 async fn make_room(app: &Application, allowance: Allowance, dropped: &Dropped) -> Result<(), StoreError> {
     let now = app.executor().now().mono;
     app.store().catch_up().await?;
-    let texts = closed_texts::drop_beyond(app.store(), allowance.closed_texts).await?;
+    let sizes = app.store().read(closed::sizes).await?;
+    let texts = closed_texts::drop_beyond(app.store(), &sizes, allowance.closed_texts).await?;
     dropped.note("proposals", texts, now);
     dropped.note("history", evict(app, allowance.history).await?, now);
     Ok(())

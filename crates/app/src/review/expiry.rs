@@ -1,5 +1,6 @@
 //! The leader closes proposals that nobody has reviewed in time, and removes closed ones and notices by age and size.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rollcall_consensus::StoreError;
@@ -63,12 +64,16 @@ async fn keep_sizes(app: &Application, checked: Option<u64>) -> Result<Option<u6
     if last == checked {
         return Ok(last);
     }
-    let beyond = closed::beyond(&store.read(closed::sizes).await?, CLOSED_BYTES, |size| size.row);
+    let mut sizes = store.read(closed::sizes).await?;
+    let beyond = closed::beyond(&sizes, CLOSED_BYTES, |size| size.row);
     if !beyond.is_empty() {
-        let ids = beyond.iter().map(|size| size.id).collect();
-        store.execute(closed::Command::Forget(ids)).await?;
+        let ids = BTreeSet::from_iter(beyond.iter().map(|size| size.id));
+        sizes.retain(|size| !ids.contains(&size.id));
+        store
+            .execute(closed::Command::Forget(Vec::from_iter(ids)))
+            .await?;
     }
-    closed_texts::drop_beyond(store, CLOSED_TEXT_BYTES).await?;
+    closed_texts::drop_beyond(store, &sizes, CLOSED_TEXT_BYTES).await?;
     let first_kept =
         store.read(|rows| notices::first_kept(rows, NOTICE_BYTES, eviction::first_awaited(rows)?));
     if let Some(first) = first_kept

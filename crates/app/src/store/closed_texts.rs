@@ -1,11 +1,11 @@
 //! Drops the texts of the oldest closed proposals.
 
-use rollcall_consensus::parts::proposals::closed::{self, Command, SIZES_LEVEL};
+use rollcall_consensus::parts::proposals::closed::{self, Command, SIZES_LEVEL, Size};
 use rollcall_consensus::{Store, StoreError};
 
-/// Leaves at most `budget` bytes of them. Returns the bytes that have gone.
-pub(crate) async fn drop_beyond(store: &Store, budget: u64) -> Result<u64, StoreError> {
-    let beyond = closed::beyond(&store.read(closed::sizes).await?, budget, |size| size.text);
+/// Leaves at most `budget` bytes of the texts that have these `sizes`. Returns the bytes that have gone.
+pub(crate) async fn drop_beyond(store: &Store, sizes: &[Size], budget: u64) -> Result<u64, StoreError> {
+    let beyond = closed::beyond(sizes, budget, |size| size.text);
     if beyond.is_empty() {
         return Ok(0);
     }

@@ -1,6 +1,7 @@
 //! Who may lead. `crate::elections` has the timers around these rules.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use super::view::View;
 use crate::raft_types::{Membership, NodeId};
@@ -8,7 +9,12 @@ use crate::raft_types::{Membership, NodeId};
 /// True when these members are a majority of the voters. During a change of the voters, of the old and of the new ones.
 pub(crate) fn is_quorum(membership: &Membership, members: &[NodeId]) -> bool {
     let mut configs = membership.get_joint_config().iter();
-    configs.all(|voters| voters.iter().filter(|id| members.contains(id)).count() > voters.len() / 2)
+    configs.all(|voters| is_majority(voters, |id| members.contains(&id)))
+}
+
+/// True when more than half of the voters count.
+pub(crate) fn is_majority(voters: &BTreeSet<NodeId>, counts: impl Fn(NodeId) -> bool) -> bool {
+    voters.iter().filter(|id| counts(**id)).count() > voters.len() / 2
 }
 
 /// True for a voter, until it knows that the entry is committed which takes its vote.

@@ -100,8 +100,7 @@ fn promotion(view: &View, voters: &Voters) -> Option<Voters> {
 
 /// True while a member runs the previous release, which is unready without a vote.
 fn has_old_member(view: &View) -> bool {
-    let mut members = view.membership.nodes().filter_map(|(id, _)| view.hello_of(*id));
-    members.any(|member| member.level < LEVEL)
+    view.answering_members().any(|member| member.level < LEVEL)
 }
 
 /// The voters after the next change that learners or stopping members call for.
@@ -125,10 +124,12 @@ pub(crate) fn is_spare(view: &View, id: NodeId) -> bool {
 ///
 /// A learner stays during a change too: the leader may have chosen it before it heard of the stop.
 pub(crate) fn holds_up_stop(view: &View) -> bool {
-    let members = || view.membership.nodes().filter_map(|(id, _)| view.hello_of(*id));
-    let is_changing = match members().find(|member| member.details.leader == Some(member.id)) {
+    let is_changing = match view
+        .answering_members()
+        .find(|member| member.details.leader == Some(member.id))
+    {
         Some(leader) => leader.intent().is_changing,
-        None => members().any(|member| member.intent().is_changing),
+        None => view.answering_members().any(|member| member.intent().is_changing),
     };
     // The leader's introduction may be older than a joint configuration that has just arrived.
     let is_joint = view.membership.get_joint_config().len() > 1;
@@ -137,6 +138,6 @@ pub(crate) fn holds_up_stop(view: &View) -> bool {
             && answering(view, voters).all(|voter| voter.level >= LEVEL)
             && (handover(view, voters).is_some() || resignation(view, voters).is_some())
     });
-    let here: Vec<NodeId> = members().map(|member| member.id).collect();
+    let here: Vec<NodeId> = view.answering_members().map(|member| member.id).collect();
     (is_changing || is_joint || is_due) && is_quorum(&view.membership, &here)
 }

@@ -73,6 +73,11 @@ impl View {
         self.here.values().find(|hello| hello.id == id)
     }
 
+    /// The introductions of the members that answer, voters and learners.
+    pub(crate) fn answering_members(&self) -> impl Iterator<Item = &Hello> {
+        self.membership.nodes().filter_map(|(id, _)| self.hello_of(*id))
+    }
+
     pub(crate) fn is_silent(&self, id: NodeId) -> bool {
         self.hello_of(id).is_none()
     }

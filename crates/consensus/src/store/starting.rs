@@ -59,14 +59,16 @@ impl Store {
     /// True while this node is in no group, is a clone, or is a new member that has not applied the log up to its own joining. A
     /// learner that has is as complete as a follower.
     pub fn awaits_data_of_group(&self) -> bool {
-        let has_loaded = self.running().is_some_and(|Running { node, .. }| {
-            let metrics = node.metrics();
-            let joined = &metrics.committed_membership_config;
-            joined.membership().get_node(&node.id()).is_some() && metrics.last_applied >= *joined.log_id()
-        });
-        match self.status().role {
+        let Some(Running { node, .. }) = self.running() else {
+            return self.status().role == Role::Waiting;
+        };
+        let metrics = node.metrics();
+        let joined = &metrics.committed_membership_config;
+        match status::role(node, &metrics) {
             Role::Waiting => true,
-            Role::Learner => !has_loaded,
+            Role::Learner => {
+                joined.membership().get_node(&node.id()).is_none() || metrics.last_applied < *joined.log_id()
+            }
             Role::Off | Role::Follower | Role::Candidate | Role::Leader => false,
         }
     }
