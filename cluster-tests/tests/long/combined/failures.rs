@@ -64,6 +64,11 @@ pub(super) const FAILURES: &[Failure] = &[
         run: |stage, hold| kill(stage, hold).boxed_local(),
     },
     Failure {
+        name: "replaced",
+        limits: GONE,
+        run: |stage, hold| replace(stage, hold).boxed_local(),
+    },
+    Failure {
         name: "paused",
         limits: SILENT,
         run: |stage, hold| pause(stage, hold).boxed_local(),
@@ -175,11 +180,16 @@ async fn cut_power_for_long(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     without_nacos(stage, Vec::from_iter(0..N_MEMBERS), work).await
 }
 
-async fn restart(stage: &Stage, node: &Node) -> Result<()> {
-    stage.timeline.log(&format!("{} restarts", node.address()));
+async fn stop(stage: &Stage, node: &Node) -> Result<()> {
+    stage.timeline.log(&format!("{} stops", node.address()));
     node.terminate();
     let status = node.wait_exit(secs(60)).await;
     ensure!(status.success(), "{} has ended with {status}", node.address());
+    Ok(())
+}
+
+async fn restart(stage: &Stage, node: &Node) -> Result<()> {
+    stop(stage, node).await?;
     node.start();
     node.ready().await;
     Ok(())
@@ -201,6 +211,18 @@ async fn kill(stage: &Stage, hold: Hold<'_>) -> Result<()> {
     hold.await;
     stage.failing_node().start();
     stage.failing_node().ready().await;
+    Ok(())
+}
+
+/// An empty machine takes the name of the leader, and its seat.
+async fn replace(stage: &Stage, hold: Hold<'_>) -> Result<()> {
+    let node = stage.failing_node();
+    stop(stage, node).await?;
+    std::fs::remove_dir_all(node.dir().join("data"))?;
+    node.start();
+    node.ready().await;
+    stage.west.cluster.all_vote().await;
+    hold.await;
     Ok(())
 }
 

@@ -1,9 +1,10 @@
-//! Linearizable reads. A node that cannot catch up refuses them, and never shows less than another node has shown before.
+//! Linearizable reads and conditional writes. A node that cannot catch up refuses them, and never acts on less than another node has
+//! shown before.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use futures_util::future::join_all;
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
 use crate::combined::judge::Judge;
@@ -47,6 +48,36 @@ pub(super) async fn linearizable_reads(stage: &Stage, judge: &Judge<'_>) -> Resu
             join_all(readers).await;
         }
         sleep(secs(2)).await;
+    }
+    Ok(())
+}
+
+/// Of the writes that all nodes get at once with one etag, at most one passes.
+pub(super) async fn conditional_writes(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
+    const PATH: &str = "/rollcall/v1/instance?name=contested";
+    let write = async |node: usize, round: usize, etag: &str| {
+        let http = stage.west.http(node);
+        let body = json!({"ip": "127.0.0.1", "port": 1, "metadata": {"by": format!("{node} in {round}")}});
+        let request = http.request(Method::POST, &format!("{PATH}&ifMatch={etag}"));
+        let reply = timeout(REQUEST_TIMEOUT, http.send(request.json(&body))).await;
+        usize::from(matches!(reply, Ok(Ok(reply)) if reply.status < 300))
+    };
+    ensure!(write(0, 0, "none").await == 1, "the instance is not added");
+    judge.is_set_up.set(true);
+    for round in 1..usize::MAX {
+        sleep(secs(5)).await;
+        let read =
+            async |http: &cluster_tests::Http| http.get_json(&format!("{PATH}&ip=127.0.0.1&port=1")).await;
+        let Ok(instance) = stage.west.at_any_node(round % N_MEMBERS, read).await else {
+            continue;
+        };
+        let etag = instance["etag"].as_str().context("no etag")?;
+        let passed = join_all((0..N_MEMBERS).map(|node| write(node, round, etag))).await;
+        match passed.iter().sum::<usize>() {
+            0 => {}
+            1 => judge.check("the writers", Ok(())),
+            _ => judge.fail("the writers", &format!("passed at several nodes: {passed:?}")),
+        }
     }
     Ok(())
 }

@@ -79,6 +79,7 @@ pub(super) const FEATURES: &[Feature] = &[
     feature!("signing out", access::signing_out),
     feature!("harmful publications", refusals::harmful_publications),
     feature!("linearizable reads", consistency::linearizable_reads),
+    feature!("conditional writes", consistency::conditional_writes),
     feature!("TLS between members", operators::member_tls),
 ];
 
