@@ -28,7 +28,8 @@ use crate::service_watch::ServiceWatch;
 ///
 /// The client begins at a random server. It fails over to the next one when the connection breaks, when a health check after 5 s of
 /// silence fails, when a registration or subscription times out, and when the server keeps saying that it is unavailable. It follows
-/// a redirect only to a server of its own list. After a round without success it pauses for 0.1 s, doubling to 5 s.
+/// a redirect only to a server of its own list, and keeps its connection until it has another.
+/// After a round without success it pauses for 0.1 s, doubling to 5 s.
 ///
 /// At the new server it repeats all registrations, subscriptions and listeners. A former gRPC connection that is still open is closed
 /// 2 s after that, so the instances stay listed. Meanwhile watches keep their values, and reads get the last value from memory or

@@ -25,8 +25,13 @@ const MAX_UNAVAILABLE: u32 = 5;
 struct Link {
     id: LinkId,
     server: Server,
-    /// `None` while it is being opened.
-    up_since: Option<Duration>,
+    up_since: Duration,
+}
+
+impl Link {
+    fn is_stable(&self, now: Duration) -> bool {
+        now >= self.up_since + STABLE_AFTER
+    }
 }
 
 /// The servers, and the link to one of them.
@@ -36,6 +41,10 @@ pub(crate) struct Failover {
     /// Index of the next server to try, modulo their number.
     next: usize,
     link: Option<Link>,
+    /// The link that is being opened.
+    attempt: Option<(LinkId, Server)>,
+    /// True while the client looks for another link, and goes on working with the present one.
+    is_moving: bool,
     /// A former gRPC connection that stays open until the new one has all instances.
     retiring: Option<LinkId>,
     n_links: u64,
@@ -68,19 +77,12 @@ impl Failover {
 
     /// The link, if it is up.
     pub(crate) fn link(&self) -> Option<LinkId> {
-        self.link
-            .as_ref()
-            .filter(|link| link.up_since.is_some())
-            .map(|link| link.id)
+        self.link.as_ref().map(|link| link.id)
     }
 
     pub(crate) fn state(&self, cx: &Context) -> ConnectionState {
         match &self.link {
-            Some(Link {
-                server,
-                up_since: Some(_),
-                ..
-            }) => ConnectionState::Connected {
+            Some(Link { server, .. }) => ConnectionState::Connected {
                 server: server.to_string(),
             },
             _ if cx.is_offline => ConnectionState::Offline {
@@ -96,8 +98,8 @@ impl Failover {
         }
     }
 
-    /// Takes new servers. A failed lookup keeps the former ones. Returns whether the present server is no longer listed.
-    pub(crate) fn resolved(&mut self, cx: &mut Context, result: Result<Vec<Server>>) -> bool {
+    /// Takes new servers. A failed lookup keeps the former ones. The client moves on from a server that is no longer listed.
+    pub(crate) fn resolved(&mut self, cx: &mut Context, result: Result<Vec<Server>>) {
         self.is_resolving = false;
         cx.alarm(Alarm::Resolve, RESOLVE_INTERVAL);
         let error = match result {
@@ -106,8 +108,14 @@ impl Failover {
                     self.n_failures = 0;
                     cx.alarm(Alarm::Connect, Duration::ZERO);
                 }
-                let is_gone = |link: &Link| link.up_since.is_some() && !self.servers.contains(&link.server);
-                return self.link.as_ref().is_some_and(is_gone);
+                if self
+                    .link
+                    .as_ref()
+                    .is_some_and(|link| !self.servers.contains(&link.server))
+                {
+                    self.move_on(cx);
+                }
+                return;
             }
             Ok(_) => Error::unreachable("the list of servers is empty"),
             Err(error) => error,
@@ -121,13 +129,15 @@ impl Failover {
             let pause = self.pause(cx);
             cx.alarm(Alarm::Resolve, pause);
         }
-        false
     }
 
     /// Begins the next attempt, or ends one that has taken too long.
     pub(crate) fn connect(&mut self, cx: &mut Context) {
-        if let Some(link) = &self.link {
-            return self.attempt_failed(cx, link.id, &Error::Timeout);
+        if let Some((id, _)) = self.attempt {
+            return self.attempt_failed(cx, id, &Error::Timeout);
+        }
+        if self.link.is_some() && self.retiring.is_some() {
+            return; // No third link: the move goes on when the former connection is closed.
         }
         let Some(server) = self.servers.get(self.next % self.servers.len().max(1)).cloned() else {
             return;
@@ -138,29 +148,29 @@ impl Failover {
         cx.act(Action::Connect(id, server.clone()));
         // Opening a link takes several round trips.
         cx.alarm(Alarm::Connect, cx.settings.request_timeout * 2);
+        self.attempt = Some((id, server));
+    }
+
+    /// True for the link that the client waits for.
+    pub(crate) fn awaits(&self, id: LinkId) -> bool {
+        self.attempt.as_ref().is_some_and(|(awaited, _)| *awaited == id)
+    }
+
+    /// Makes the awaited link the one to work with. [`Failover::leave`] the former one first.
+    pub(crate) fn connected(&mut self, cx: &mut Context) {
+        let Some((id, server)) = self.attempt.take() else {
+            return;
+        };
+        info!(%server, "connected");
         self.link = Some(Link {
             id,
             server,
-            up_since: None,
+            up_since: cx.now,
         });
-    }
-
-    /// Returns whether this is the link that the client waits for.
-    pub(crate) fn connected(&mut self, cx: &mut Context, id: LinkId) -> bool {
-        let Some(link) = self
-            .link
-            .as_mut()
-            .filter(|link| link.id == id && link.up_since.is_none())
-        else {
-            return false;
-        };
-        info!(server = %link.server, "connected");
-        link.up_since = Some(cx.now);
         (self.n_failed_attempts, self.n_unavailable) = (0, 0);
         (cx.is_offline, cx.last_error) = (false, None);
         cx.alarms.remove(&Alarm::Connect);
         cx.counters.connects += 1;
-        true
     }
 
     /// Notes the end of a link that is not up.
@@ -168,23 +178,37 @@ impl Failover {
         if self.retiring == Some(id) {
             return self.retire(cx);
         }
-        let Some(link) = self.link.take_if(|link| link.id == id) else {
+        let Some((_, server)) = self.attempt.take_if(|(awaited, _)| *awaited == id) else {
             return;
         };
-        debug!(server = %link.server, %error, "cannot connect");
+        debug!(%server, %error, "cannot connect");
         cx.act(Action::Close(id));
         cx.counters.failed_connects += 1;
-        cx.last_error = Some(Error::unreachable(format!("{}: {}", link.server, reason(error))));
-        self.n_failed_attempts += 1;
+        if self.link.is_none() {
+            cx.last_error = Some(Error::unreachable(format!("{server}: {}", reason(error))));
+            self.n_failed_attempts += 1;
+        }
         if self.n_failed_attempts >= self.servers.len() {
             if !std::mem::replace(&mut cx.is_offline, true) {
-                warn!(server = %link.server, %error, "no server responds");
+                warn!(%server, %error, "no server responds");
             }
             if cx.settings.servers.is_empty() {
                 cx.alarm(Alarm::Resolve, Duration::from_secs(1));
             }
         }
         self.n_failures += 1;
+        self.try_next(cx);
+    }
+
+    /// Looks for another link. The present one stays until there is one, because no other server may take this client.
+    pub(crate) fn move_on(&mut self, cx: &mut Context) {
+        let Some(link) = self.link.as_ref().filter(|_| !self.is_moving) else {
+            return;
+        };
+        if link.is_stable(cx.now) {
+            self.n_failures = 0;
+        }
+        self.is_moving = true;
         self.try_next(cx);
     }
 
@@ -198,9 +222,15 @@ impl Failover {
         } else {
             cx.act(Action::Close(link.id));
         }
-        let was_stable = link.up_since.is_some_and(|since| cx.now >= since + STABLE_AFTER);
-        self.n_failures = if was_stable { 0 } else { self.n_failures + 1 };
-        self.try_next(cx);
+        self.n_failures = if link.is_stable(cx.now) {
+            0
+        } else {
+            self.n_failures + 1
+        };
+        self.is_moving = false;
+        if self.attempt.is_none() {
+            self.try_next(cx);
+        }
     }
 
     /// Tries this server next, if it is one of the known ones. Credentials never go to another.
@@ -222,10 +252,9 @@ impl Failover {
             1
         };
         self.last_unavailable = cx.now;
-        let up_since = self.link.as_ref().and_then(|link| link.up_since);
         self.n_unavailable >= MAX_UNAVAILABLE
             && self.servers.len() > 1
-            && up_since.is_some_and(|since| cx.now >= since + STABLE_AFTER)
+            && self.link.as_ref().is_some_and(|link| link.is_stable(cx.now))
     }
 
     pub(crate) fn is_retiring(&self) -> bool {
@@ -236,12 +265,17 @@ impl Failover {
     pub(crate) fn retire(&mut self, cx: &mut Context) {
         cx.alarms.remove(&Alarm::Retire);
         cx.actions.extend(self.retiring.take().map(Action::Close));
+        if self.is_moving && self.attempt.is_none() {
+            self.try_next(cx);
+        }
     }
 
     pub(crate) fn close(&mut self, cx: &mut Context) {
         self.retire(cx);
         cx.actions
             .extend(self.link.take().map(|link| Action::Close(link.id)));
+        cx.actions
+            .extend(self.attempt.take().map(|(id, _)| Action::Close(id)));
     }
 
     fn try_next(&mut self, cx: &mut Context) {

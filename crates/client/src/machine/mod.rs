@@ -141,15 +141,13 @@ impl Machine {
         let cx = &mut self.cx;
         match input {
             Input::Command(command) => self.command(command),
-            Input::Resolved(result) => {
-                if self.failover.resolved(cx, result) {
-                    self.leave(Error::unreachable("the server is no longer listed"), true);
+            Input::Resolved(result) => self.failover.resolved(cx, result),
+            Input::Connected(link) if self.failover.awaits(link) => {
+                if self.failover.link().is_some() {
+                    self.leave(Error::unreachable("the client moves to another server"), true);
                 }
-            }
-            Input::Connected(link) => {
-                if self.failover.connected(cx, link) {
-                    cx.schedule(Job::HealthCheck, HEALTH_CHECK_INTERVAL);
-                }
+                self.failover.connected(&mut self.cx);
+                self.cx.schedule(Job::HealthCheck, HEALTH_CHECK_INTERVAL);
             }
             Input::Disconnected(link, error) if self.failover.link() == Some(link) => {
                 self.leave(error, false)
@@ -167,7 +165,7 @@ impl Machine {
                 }
                 cx.alarm(Alarm::ScanFailover, SCAN_INTERVAL);
             }
-            Input::Push(..) | Input::Timeout => {}
+            Input::Connected(_) | Input::Push(..) | Input::Timeout => {}
         }
     }
 
@@ -214,7 +212,7 @@ impl Machine {
                 if let Some((host, port)) = target {
                     self.failover.prefer(&host, port);
                 }
-                self.leave(Error::unreachable("the server asks the client to move"), true);
+                self.failover.move_on(&mut self.cx);
             }
         }
     }
@@ -289,9 +287,14 @@ impl Machine {
             _ if is_health_check => true,
             Error::Unreachable { .. } => true,
             Error::Timeout => binds_connection || !cx.is_grpc(),
-            Error::Unavailable { .. } => self.failover.is_too_often_unavailable(cx),
             _ => false,
         };
+        if !must_leave
+            && matches!(error, Error::Unavailable { .. })
+            && self.failover.is_too_often_unavailable(cx)
+        {
+            self.failover.move_on(cx);
+        }
         if must_leave {
             self.leave(error, true);
         } else if error.is_retryable() {
