@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use futures_util::future::{OptionFuture, join};
 use http::HeaderMap;
 use rollcall_consensus::OldRelease;
 use rollcall_core::{MemberId, Millis};
@@ -38,16 +39,25 @@ const NAMESAKE: &str = "namesake";
 
 /// Sends a probe to `to`, and reports the result to the node.
 pub(crate) async fn ask(peering: Arc<Peering>, to: MemberId, probe: Probe) {
-    let peer = peering.peer(to);
-    let result = match &peer {
-        Some(peer) => ask_peer(&peering, peer, &probe).await,
-        None => ProbeResult::Missed,
+    let done = |result| peering.with_node(|node, turn| node.peers.probe_done(to, result, turn));
+    let Some(peer) = peering.peer(to) else {
+        return done(ProbeResult::Missed);
     };
-    let has_failed = !matches!(result, ProbeResult::Answer(_));
-    peering.with_node(|node, turn| node.peers.probe_done(to, result, turn));
-    if let Some(peer) = peer.filter(|_| has_failed) {
-        try_link_source(&peering, &peer).await;
+    let was_connected = peer.probe_client.lock().is_some();
+    let mut exchanging = Box::pin(exchange(&peering, &peer, &probe));
+    let answer = timeout(peering.limits.probe, &mut exchanging).await;
+    // The handshakes with a distant member take longer than a probe may. They go on, so that a later probe has the connection.
+    let connecting = (answer.is_err() && !was_connected).then_some(exchanging);
+    let result = judge(&peering, &peer, answer.unwrap_or(Err(Failure::Late)));
+    if matches!(result, ProbeResult::Answer(_)) {
+        return done(result);
     }
+    if connecting.is_none() {
+        *peer.probe_client.lock() = None;
+    }
+    done(result);
+    let connecting = OptionFuture::from(connecting.map(|rest| timeout(peering.limits.dial, rest)));
+    join(connecting, try_link_source(&peering, &peer)).await;
 }
 
 /// After a failed probe: dials the member at the address from which its link has come, if it answers there, and else by its
@@ -64,7 +74,7 @@ async fn try_link_source(peering: &Peering, peer: &Peer) {
         peer.gone.clone(),
     );
     let probe = peering.node.peers.own_probe(peering.now());
-    let answer = timeout(peering.limits.probe, exchange(peering, &there, &probe)).await;
+    let answer = timeout(peering.limits.dial, exchange(peering, &there, &probe)).await;
     if !answer.is_ok_and(|answer| answer.is_ok()) || peer.gone.is_cancelled() {
         return peering.network.forget(&peer.target);
     }
@@ -78,11 +88,7 @@ async fn try_link_source(peering: &Peering, peer: &Peer) {
     }
 }
 
-async fn ask_peer(peering: &Peering, peer: &Peer, probe: &Probe) -> ProbeResult {
-    let answer = match timeout(peering.limits.probe, exchange(peering, peer, probe)).await {
-        Ok(answer) => answer,
-        Err(_) => Err(Failure::Late),
-    };
+fn judge(peering: &Peering, peer: &Peer, answer: Result<Probe, Failure>) -> ProbeResult {
     let failure = match answer {
         Ok(answer) if answer.is_of_old_release() => Failure::OldRelease(OldRelease(answer.member)),
         Ok(answer) => {
@@ -95,7 +101,6 @@ async fn ask_peer(peering: &Peering, peer: &Peer, probe: &Probe) -> ProbeResult 
         }
         Err(failure) => failure,
     };
-    *peer.probe_client.lock() = None;
     report(peering, peer, &failure);
     let is_refused = matches!(failure, Failure::Dial(DialError::Refused));
     let n_missed = if is_refused { peering.limits.misses } else { 1 };
