@@ -22,6 +22,9 @@ use rollcall_node::{Subject, Verb};
 
 use crate::status_codes::{Code, HttpFailure};
 
+/// Endings that only private name servers answer.
+const PRIVATE_ENDINGS: [&str; 4] = [".svc", ".cluster.local", ".internal", ".home.arpa"];
+
 /// Header in which browsers say how the page is related to the node.
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 /// Browsers send it only together with [`FETCH_SITE`], and no page can set it. The `fetch` of Node sends it alone.
@@ -99,6 +102,9 @@ impl BrowserPolicy {
         let mut allowed = self.origins.iter().filter_map(|origin| origin.split_once("://"));
         !host.contains('@')
             && (!name.contains('.')
+                || PRIVATE_ENDINGS
+                    .iter()
+                    .any(|ending| name.trim_end_matches('.').ends_with(ending))
                 || self.local_names.contains(&name)
                 || allowed.any(|(_, host)| name_of(host) == name))
     }
@@ -317,6 +323,10 @@ mod tests {
             "localhost",
             "nacos:8848",
             "Nacos.test",
+            // DE-20
+            "rollcall.rollcall.svc:8848",
+            "nacos.default.svc.cluster.local.",
+            "registry.corp.internal",
             "registry.example.com",
             "console.example.com:1",
         ] {
