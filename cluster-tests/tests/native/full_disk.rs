@@ -108,6 +108,13 @@ async fn de_24_an_operator_setting_is_acknowledged_only_if_a_disk_or_another_mem
     cluster.node(1).terminate();
     cluster.node(1).wait_exit(6 * SOON).await;
     add("lonely").await?.refused("in effect, but not stored")?;
+    let provider = node.client().await?;
+    provider
+        .register(&Service::new("s"), &Instance::at("10.0.0.1", 80))
+        .await?;
+    rollcall(node, &["quarantine", "10.0.0.1"])
+        .await?
+        .refused("in effect, but not stored")?;
     let listed = async || rollcall(node, &["namespaces"]).await?.ok();
     ensure!(listed().await?.contains("lonely"));
 

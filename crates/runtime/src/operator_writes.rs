@@ -12,6 +12,27 @@ pub async fn watch<T>(work: impl Future<Output = T>) -> (T, bool) {
     HAS_WRITTEN.scope(Cell::new(false), watched).await
 }
 
+/// The result of work that another thread has done for a task.
+#[derive(Debug)]
+pub struct DoneApart<T>(T, bool);
+
+/// Runs `work` on the present thread, for a task that waits for it.
+pub fn apart<T>(work: impl FnOnce() -> T) -> DoneApart<T> {
+    HAS_WRITTEN.sync_scope(Cell::new(false), || {
+        DoneApart(work(), HAS_WRITTEN.with(Cell::get))
+    })
+}
+
+impl<T> DoneApart<T> {
+    /// The result. The changes of the work now count as those of the present task.
+    pub fn take(self) -> T {
+        if self.1 {
+            note();
+        }
+        self.0
+    }
+}
+
 /// Notes such a change by the present task.
 #[cold]
 pub(crate) fn note() {

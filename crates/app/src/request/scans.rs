@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use rollcall_node::Node;
 use rollcall_platform::work_limit::WorkLimit;
+use rollcall_runtime::operator_writes;
 use tokio::time::Instant;
 
 /// Largest number of requests that read all rows or services at a time. Further ones wait.
@@ -85,6 +86,7 @@ impl Scans {
             true => limit.take_all().await,
             false => limit.take().await,
         };
-        place.run(move || scan(&node)).await
+        let scanning = place.run(move || operator_writes::apart(|| scan(&node)));
+        scanning.await.take()
     }
 }
