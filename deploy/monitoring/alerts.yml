@@ -210,6 +210,18 @@ groups:
             Open the timeline of the console. The causes tell a planned scale-down (deregistered) from a failure of machines
             or of the network (connection closed or silent, heartbeats stopped).
 
+      - alert: RollcallServiceLosesInstances
+        expr: >-
+          max by (job, namespace_id, group, name) (rollcall_service_usable_instances)
+          < 0.5 * max by (job, namespace_id, group, name) (max_over_time(rollcall_service_usable_instances[15m]))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.name }} in {{ $labels.namespace_id }} has lost most of its usable instances within 15 minutes."
+          action: >-
+            Run `rollcall why` for the service. Its causes tell a planned scale-down (deregistered) from crashes (connection closed
+            or silent, heartbeats stopped).
+
       - alert: RollcallMassExpiry
         expr: rollcall_verdicts_held > 0
         for: 1m

@@ -8,7 +8,7 @@ use rollcall_settings::secret_slips;
 
 use crate::ai::AiArguments;
 use crate::artifacts::{PromptsArguments, SkillsArguments};
-use crate::cluster::{access_log, members, namespaces, status, switches};
+use crate::cluster::{access_log, drain, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::examples::with_examples;
 use crate::journal::{events, why};
@@ -99,7 +99,7 @@ pub(crate) enum Action {
     /// Lists the members of the cluster, with state, load and version
     #[command(arg = json())]
     Members,
-    Drain(members::MemberDrainArguments),
+    Drain(drain::MemberDrainArguments),
     /// Succeeds if the node serves; with several nodes, if all do
     Health,
     Store(store::Store),

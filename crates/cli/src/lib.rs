@@ -51,6 +51,7 @@ mod site_remarks;
 mod sites;
 mod store;
 mod temporary_file;
+mod terminal;
 mod typed_name;
 mod users;
 mod verify;

@@ -11,7 +11,7 @@ use rollcall_settings::{Config, environment};
 
 use crate::arguments::{self, Action};
 use crate::bridge::BridgeAction;
-use crate::cluster::{access_log, members, namespaces, status, switches};
+use crate::cluster::{access_log, drain, members, namespaces, status, switches};
 use crate::common_flags::GlobalFlags;
 use crate::config::arguments::ConfigAction;
 use crate::connection::nacos_probe;
@@ -183,7 +183,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Switches(it) => switches::run(&call()?, it).await,
         Action::AccessLog(it) => access_log::run(&call()?, it).await,
         Action::Members => members::list(&call()?).await,
-        Action::Drain(it) => members::drain(&call()?, it).await,
+        Action::Drain(it) => drain::drain(&call()?, it).await,
         Action::Health => health::run(&flags).await,
         Action::Store(it) => store::run(&call()?, it).await,
         Action::Verify(it) => verify::run(&call()?, it).await,

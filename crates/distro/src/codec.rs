@@ -21,12 +21,12 @@ use rollcall_core::events::Author;
 use rollcall_core::registry::RecordKey;
 
 use crate::message::{
-    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply,
-    Seal, Sealed, Verdict, Welcome,
+    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Op, PARTIAL_OVERRIDES,
+    Probe, Proof, Reply, Seal, Sealed, Verdict, Welcome,
 };
 
 /// The newest format version that this code speaks.
-pub const FORMAT: u8 = if cfg!(feature = "next-format") { 9 } else { 8 };
+pub const FORMAT: u8 = if cfg!(feature = "next-format") { 10 } else { 9 };
 /// Versions that the release before version 1 has used for other messages. They are never spoken again.
 const RETIRED: RangeInclusive<u8> = 2..=4;
 /// The oldest format version in which members work together: that of the previous release. Older members are refused.
@@ -107,18 +107,18 @@ macro_rules! kinds {
 
 kinds! {
     1 LinkHello, 2 Challenge, 3 Proof, 4 Result<Welcome, LinkRefusal>,
-    6 Reply, 8 Forward, 9 ForwardReply,
+    8 Forward, 9 ForwardReply,
     10 Verdict, 11 Sealed, 12 Seal, 13 AuthoredForward,
 }
 
 impl Message for Frame {
     const KIND: u8 = 5;
 
-    #[cfg(feature = "next-format")]
     fn since(&self) -> u8 {
         match self {
+            #[cfg(feature = "next-format")]
             Frame::Nothing => FORMAT,
-            _ => FIRST_FORMAT,
+            frame => ops_since(frame.ops()),
         }
     }
 
@@ -127,6 +127,24 @@ impl Message for Frame {
             Frame::Ops { .. } => DEFLATE_LOG_FROM,
             _ => DEFLATE_FROM,
         }
+    }
+}
+
+impl Message for Reply {
+    const KIND: u8 = 6;
+
+    fn since(&self) -> u8 {
+        match self {
+            Reply::Offer { rows } => ops_since(rows),
+            _ => FIRST_FORMAT,
+        }
+    }
+}
+
+fn ops_since(ops: &[Op]) -> u8 {
+    match ops.iter().any(Op::is_partial_override) {
+        true => PARTIAL_OVERRIDES,
+        false => FIRST_FORMAT,
     }
 }
 
@@ -313,7 +331,7 @@ fn read_body<T: Decode<()>>(body: &[u8]) -> Result<T, CodecError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::message::{Op, WireClient};
+    use crate::message::WireClient;
 
     #[test]
     fn a_message_comes_back() {

@@ -22,7 +22,8 @@ use rollcall_distro::message::{
     AuthoredForward, Challenge, ColdStart, Followed, Forward, ForwardReply, Found, Frame, LinkHello,
     LinkRefusal, Liveness, News, Op, Probe, Proof, Reply, Resume, Seal, Sealed, State, Verdict, Welcome,
     WireAuthor, WireClient, WireDone, WireError, WireGuarded, WireInstance, WireOverride, WireOverrideEdit,
-    WireProvenance, WireRecord, WireRecordKey, WireRow, WireService, WireText, WireValue, WireWrite,
+    WirePartialOverride, WireProvenance, WireRecord, WireRecordKey, WireRow, WireService, WireText,
+    WireValue, WireWrite,
 };
 
 type Reads = Box<dyn Fn(&[u8]) -> bool>;
@@ -628,9 +629,13 @@ fn operator_data() -> Vec<Sample> {
         cluster: Some("DEFAULT".into()),
     };
     let set = Override {
-        weight: 0.5,
-        enabled: false,
+        weight: Some(0.5),
+        enabled: Some(false),
         metadata: metadata(),
+    };
+    let partial = Override {
+        enabled: None,
+        ..set.clone()
     };
     let namespace = NamespaceSettings {
         name: "Development".into(),
@@ -661,6 +666,10 @@ fn operator_data() -> Vec<Sample> {
     let switch = || RecordKey::Switch("push".into());
     vec![
         kept_op("override", over(VersionedValue::Override(Arc::new(set)))),
+        kept_op(
+            "partial_override",
+            over(VersionedValue::Override(Arc::new(partial))),
+        ),
         kept_op("no_override", over(VersionedValue::NoOverride)),
         kept_op(
             "namespace",
@@ -828,4 +837,20 @@ fn mirrored_rows_of_format_6_are_read_and_written_as_recorded() {
 fn what_is_kept_in_version_1_is_read_and_written_as_recorded() {
     let samples = vec![operator_data(), disk_snapshot_parts()];
     check(samples, include_str!("formats/kept_v1.txt"));
+}
+
+#[test]
+fn messages_that_format_9_adds_are_read_and_written_as_recorded_and_in_no_earlier_format() {
+    let rows = vec![versioned(WireValue::PartialOverride(WirePartialOverride {
+        weight: Some(0.5),
+        enabled: None,
+        metadata: pairs(),
+    }))];
+    let (frame, reply) = (Frame::Rows { rows: rows.clone() }, Reply::Offer { rows });
+    assert!(codec::encode_as(8, &frame).is_err() && codec::encode_as(8, &reply).is_err());
+    let samples = vec![
+        sample_of(9, "partial_override", frame),
+        sample_of(9, "offered_partial_override", reply),
+    ];
+    check(vec![samples], include_str!("formats/messages_v9.txt"));
 }

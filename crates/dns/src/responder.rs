@@ -8,6 +8,7 @@ use hickory_proto::op::ResponseCode;
 use hickory_proto::rr::{DNSClass, RecordType};
 use rollcall_core::model::host_port;
 use rollcall_core::registry::Kind;
+use rollcall_core::registry::ReadOver;
 use rollcall_core::registry::Service;
 use rollcall_core::{Limit, Metrics, Now, ServiceKey, ServiceView};
 use rollcall_node::rights::Identity;
@@ -201,7 +202,7 @@ impl Responder {
             (Transport::Udp, None) => MIN_UDP_SIZE,
         };
         let mut response = Response::new(&query, &self.zone, limit, out);
-        let mut code = self.answer(&query, transport, now, sample, &mut response);
+        let mut code = self.answer(&query, (source, transport), now, sample, &mut response);
         if !response.has_answers() && matches!(code, ResponseCode::NoError | ResponseCode::NXDomain) {
             response.add_negative_soa();
         }
@@ -225,7 +226,7 @@ impl Responder {
     fn answer(
         &self,
         query: &Query<'_>,
-        transport: Transport,
+        (source, transport): (IpAddr, Transport),
         now: Now,
         sample: &mut Sample,
         response: &mut Response<'_>,
@@ -246,11 +247,7 @@ impl Responder {
         };
         match (name, service) {
             (AskedName::Service { cluster, records, .. }, Some(service)) => {
-                let view = match service {
-                    Found::Plain(service) => Some(service.shown()),
-                    Found::MayBorrow(key) => self.node.lists.serve(&key, now).ok().map(|it| it.view),
-                };
-                let Some(view) = view.filter(|view| !self.may_be_outdated(view)) else {
+                let Some(view) = self.read(service, source, now) else {
                     return ResponseCode::ServFail;
                 };
                 let is_any = asked_type == RecordType::ANY;
@@ -303,6 +300,20 @@ impl Responder {
         ResponseCode::NoError
     }
 
+    /// The list of a service, unless it may be wrong.
+    fn read(&self, service: Found, source: IpAddr, now: Now) -> Option<Arc<ServiceView>> {
+        let lists = &self.node.lists;
+        let view = match service {
+            Found::Plain(service) => {
+                service.last_reads.note(ReadOver::Dns, source, now.wall);
+                let view = service.shown();
+                (!view.is_empty() || !lists.awaits_providers(Some(&service.key), now)).then_some(view)?
+            }
+            Found::MayBorrow(key) => lists.serve_query(&key, ReadOver::Dns, source, now).ok()?.view,
+        };
+        (!self.may_be_outdated(&view)).then_some(view)
+    }
+
     /// True for a list of persistent instances while other members have a newer store. Resolvers then ask one of those.
     fn may_be_outdated(&self, view: &ServiceView) -> bool {
         self.node.store_lag.is_behind_majority()
@@ -338,6 +349,7 @@ impl Responder {
         }
         let may_lack_names = self.node.serving_source() == ServingSource::Nothing
             || self.node.lists.awaits_store()
+            || self.node.lists.awaits_providers(None, now)
             || self.node.rights().refuses_all_clients();
         let (service, otherwise) = match name {
             AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),

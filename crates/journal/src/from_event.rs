@@ -166,10 +166,19 @@ fn of_override(change: OverrideChange) -> Described {
         OverrideChange::Values(service, row, [before, after]) => {
             let values = [(&before, &after), (&after, &before)].map(|(own, other)| {
                 let other = other.as_ref().map(|other| other.metadata.clone());
-                own.as_ref().map(|own| Values::Override {
-                    weight: own.weight,
-                    enabled: own.enabled,
-                    metadata: pairs_beside(&own.metadata, &other.unwrap_or_default()),
+                let own = own.as_ref()?;
+                let metadata = pairs_beside(&own.metadata, &other.unwrap_or_default());
+                Some(match (own.weight, own.enabled) {
+                    (Some(weight), Some(enabled)) => Values::Override {
+                        weight,
+                        enabled,
+                        metadata,
+                    },
+                    (weight, enabled) => Values::PartialOverride {
+                        weight,
+                        enabled,
+                        metadata,
+                    },
                 })
             });
             (instance(service, row.ip, row.port, Some(row.cluster)), values)

@@ -188,7 +188,7 @@ pub enum Values {
         /// The pairs that have changed.
         metadata: Vec<(SmolStr, SmolStr)>,
     },
-    /// Of an override.
+    /// Of an override with all parts.
     Override {
         /// Weight.
         weight: f64,
@@ -203,4 +203,13 @@ pub enum Values {
     Guard(u64),
     /// Of a configuration: its version, and the MD5 of its content.
     Configuration(u64, Option<[u8; 16]>),
+    /// Of an override with an unset part. Earlier releases cannot read its event.
+    PartialOverride {
+        /// Weight.
+        weight: Option<f64>,
+        /// Enabled.
+        enabled: Option<bool>,
+        /// The pairs that have changed.
+        metadata: Vec<(SmolStr, SmolStr)>,
+    },
 }

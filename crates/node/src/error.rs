@@ -14,6 +14,11 @@ pub enum MissingData {
     /// The list would have borrowed instances, but the service's own may not have registered again since a cold start.
     #[error("it borrows no instances until providers have registered again, please try again later!")]
     Providers,
+    /// The list is empty, but had instances before a long outage, whose providers may not have registered again.
+    #[error(
+        "the providers of this service have not registered again since its start, please try again later!"
+    )]
+    FormerProviders,
     /// The list is empty here, but the store that this node waits for may have instances or fallback rules.
     #[error("it has not joined the store of its cluster, please try another one!")]
     Store,

@@ -29,6 +29,7 @@ pub mod node;
 pub mod operators;
 pub mod overload;
 pub mod override_expiry;
+pub mod override_forms;
 pub mod pattern_watches;
 pub mod peer_messages;
 pub mod persistent;

@@ -1,8 +1,12 @@
 //! Answers queries for lists of instances and names, from the data of this node.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use rollcall_core::registry::ReadOver;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Instance, Millis, NameRange, Now, Registry, ServiceKey, ServiceView};
 
 use crate::context::NodeContext;
@@ -30,6 +34,8 @@ pub struct Lists {
     context: Arc<NodeContext>,
     switches: Arc<Switches>,
     fallbacks: Arc<Fallbacks>,
+    /// See [`Lists::expect_providers`].
+    expected: Mutex<BTreeSet<ServiceKey>>,
 }
 
 impl Lists {
@@ -42,6 +48,7 @@ impl Lists {
             context: context.clone(),
             switches: switches.clone(),
             fallbacks: fallbacks.clone(),
+            expected: Mutex::default(),
         }
     }
 
@@ -66,6 +73,8 @@ impl Lists {
         let answer = self.query(service, now);
         if awaits_store && answer.view.is_empty() {
             Err(NodeError::Awaits(MissingData::Store))
+        } else if answer.view.is_empty() && self.awaits_providers(Some(service), now) {
+            Err(NodeError::Awaits(MissingData::FormerProviders))
         } else if fallbacks::is_borrowed(answer.view.version())
             && self.fallbacks.is_paused(now)
             && !self.fallbacks.is_namespace_drained(service.namespace())
@@ -74,6 +83,41 @@ impl Lists {
         } else {
             Ok(answer)
         }
+    }
+
+    /// The list of [`Lists::serve`], for a query from this address.
+    ///
+    /// # Errors
+    /// [`NodeError::Awaits`].
+    pub fn serve_query(
+        &self,
+        service: &ServiceKey,
+        over: ReadOver,
+        from: IpAddr,
+        now: Now,
+    ) -> Result<ServiceAnswer, NodeError> {
+        self.context.registry.note_read(service, over, from, now);
+        self.serve(service, now)
+    }
+
+    /// Notes the services that had instances in a disk snapshot that is too old to be used.
+    pub fn expect_providers(&self, services: impl Iterator<Item = ServiceKey>) {
+        self.expected.lock().extend(services);
+    }
+
+    /// True while the providers of such a snapshot may not have registered again; for `Some`, those of this service.
+    pub fn awaits_providers(&self, service: Option<&ServiceKey>, now: Now) -> bool {
+        let NodeContext { engine, registry, .. } = &*self.context;
+        let has_returned = |service| {
+            registry
+                .service(service)
+                .is_some_and(|found| found.status().changed_at.is_some())
+        };
+        engine.awaits_providers(now)
+            && match service {
+                Some(service) => !has_returned(service) && self.expected.lock().contains(service),
+                None => !self.expected.lock().is_empty(),
+            }
     }
 
     /// The list of a service, with the instances that it borrows. Clients get it through [`Lists::serve`].

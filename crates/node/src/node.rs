@@ -36,11 +36,13 @@ use crate::mirroring::Mirroring;
 use crate::moving::ask_to_move::MoveRequests;
 use crate::moving::even_out::EvenOut;
 use crate::moving::minority::Minority;
+use crate::moving::redials::Redials;
 use crate::moving::store_lag::StoreLag;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
 use crate::overload::Overload;
 use crate::override_expiry::OverrideExpiry;
+use crate::override_forms::OverrideForms;
 use crate::pattern_watches::{Kind, Watches};
 use crate::peer_messages::PeerMessages;
 use crate::persistent::Persistent;
@@ -87,6 +89,10 @@ pub struct Node {
     pub records: Arc<Records>,
     /// Ends the overrides of instances that have gone.
     pub override_expiry: OverrideExpiry,
+    /// Clients that dial a refusing node again and again.
+    pub redials: Redials,
+    /// The form in which overrides are written.
+    pub override_forms: OverrideForms,
     /// Persistent instances and their probes.
     pub persistent: Arc<Persistent>,
     /// What the mirror of a bridge needs to know.
@@ -161,6 +167,8 @@ impl Node {
             store_lag: StoreLag::new(&context, &connections, &moves),
             cleaning: Cleaning::new(&context, now),
             override_expiry: OverrideExpiry::new(&context),
+            redials: Redials::new(&connections),
+            override_forms: OverrideForms::new(&context),
             timer: Timer::new(),
             lists,
             fallbacks,
@@ -180,7 +188,7 @@ impl Node {
 
     /// The components, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn components(&self) -> [&dyn Component; 21] {
+    fn components(&self) -> [&dyn Component; 23] {
         [
             &*self.overload,
             &*self.memory,
@@ -190,6 +198,8 @@ impl Node {
             &*self.persistent,
             &self.cleaning,
             &self.override_expiry,
+            &self.override_forms,
+            &self.redials,
             &*self.departures,
             &*self.deregistrations,
             &*self.moves,
@@ -318,7 +328,7 @@ impl Node {
             return;
         };
         for service in subscriptions {
-            self.pushes.forget(id, &service);
+            self.pushes.forget(&connection, &service, turn.now);
         }
         self.watches.forget(id);
         self.configuration_watches.forget(id);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rollcall_core::{MemberId, Now};
 use rollcall_distro::message::{Frame, LinkHello, LinkRefusal, Probe, Reply, Welcome};
-use rollcall_distro::{LacksSelf, LinkError, LinkId, ProbeResult};
+use rollcall_distro::{LacksSelf, LinkError, LinkId, Member, ProbeResult};
 use smol_str::SmolStr;
 
 use crate::clients::departures::Departures;
@@ -156,6 +156,19 @@ impl PeerMessages {
     /// Reads and connections go on.
     pub fn note_disk(&self, is_slow: bool, turn: &mut Turn<'_>) {
         self.context.engine.set_impaired(is_slow, turn);
+    }
+
+    /// The position of the last write of this member.
+    pub fn log_position(&self) -> u64 {
+        self.context.engine.log().head()
+    }
+
+    /// The members that have not confirmed the writes of this member up to a position.
+    pub fn behind(&self, position: u64) -> Vec<Member> {
+        let engine = &self.context.engine;
+        let mut members = engine.members();
+        members.retain(|member| member.is_listed && engine.acknowledged(member.id) < position);
+        members
     }
 
     /// True when another member serves, and so gets what is written here.

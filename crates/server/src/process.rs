@@ -194,7 +194,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         write_last_snapshot(exec.clone()).await;
     }
     if let Some(file) = exec.store() {
-        file.keep(&exec.node().registry().take_durable()); // No tick does so any more.
+        file.keep_last(exec.node().registry());
         let _ = tokio::task::spawn_blocking(move || exec.store().map(OperatorDataFile::close)).await;
     }
     app.executor().priority_tasks().retire_reserve();

@@ -106,6 +106,9 @@ pub struct ServiceExplanation {
     /// `protectThreshold`, `keptUntil` or borrowed instances.
     #[serde(default)]
     pub called: usize,
+    /// The number of further instances that consumers of Dubbo call, because they ignore health and weights.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub called_by_dubbo: Option<usize>,
     /// The protection threshold, while it is reached: clients then get unhealthy instances as healthy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protect_threshold: Option<f64>,

@@ -100,6 +100,43 @@ pub enum PushState {
     Failing,
 }
 
+/// Who has last asked for the list of a service. Readers without a subscription show only here.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct ServiceReads {
+    /// The service.
+    pub service: Name,
+    /// All members know its reads since this time: their last start, or the last time that the service was new.
+    pub since: Time,
+    /// The last read over each protocol that has had one.
+    pub reads: Vec<LastRead>,
+}
+
+/// The last read of a list over one protocol.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct LastRead {
+    /// The protocol.
+    pub protocol: ReadProtocol,
+    /// Its time, to the second.
+    pub time: Time,
+    /// The address of the reader. With DNS, that is often a resolver.
+    pub ip: String,
+}
+
+/// How a list is read.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ReadProtocol {
+    /// The HTTP APIs of Nacos for clients.
+    Http,
+    /// A query over gRPC, or the begin or end of a subscription.
+    Grpc,
+    /// The DNS port.
+    Dns,
+}
+
 /// Filters of the list of clients.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ClientsQuery {

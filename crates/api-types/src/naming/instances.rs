@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::naming::borrowed::{ServiceFallback, ServiceLending};
 use crate::naming::overrides::{OverrideInfo, OverrideTerm};
 use crate::naming::selector::ServiceSelector;
-use crate::{Conditional, Etag, May, Name, Paging, Span, Time};
+use crate::{Conditional, Etag, May, MissingMember, Name, Paging, Span, Time};
 
 /// Filters of the list of instances.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -89,8 +89,15 @@ pub struct InstanceInfo {
     pub state: InstanceStatus,
     /// Its health, also while it is hidden.
     pub healthy: bool,
-    /// When it came into this state, or last registered.
+    /// When it came into this state; with `sinceIsUnknown`, its last registration.
     pub since: Time,
+    /// True when it came into this state before the start of this node, at a time that only `why` can tell.
+    #[serde(
+        default,
+        rename = "sinceIsUnknown",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub since_is_unknown: bool,
     /// True for an instance in the replicated store, or in that of Nacos.
     pub persistent: bool,
     /// True when it is registered at Nacos, and the bridge copies it.
@@ -180,12 +187,15 @@ pub struct InstanceSelector {
     /// The services.
     #[serde(flatten)]
     pub services: ServiceSelector,
-    /// The IP address or host name; no network. Required unless the body has `instances`.
+    /// The IP address or host name; no network. Required unless the query has `metadata`, or the body `instances`.
     pub ip: Option<String>,
     /// The port.
     pub port: Option<u16>,
     /// The cluster.
     pub cluster: Option<String>,
+    /// Only instances that are registered now, and whose effective metadata have all of these: `key=value`, or `key` for any value.
+    #[serde(default)]
+    pub metadata: Vec<String>,
 }
 
 /// What to do with instances.
@@ -195,7 +205,7 @@ pub struct InstanceSelector {
 pub enum InstanceAction {
     /// Hides them from clients. Unlike `quarantine`, this also ends when an instance deregisters, or has been gone for a day.
     Disable,
-    /// Shows them again: ends `disable` and `quarantine`, and overrides a publisher that has disabled its instance.
+    /// Shows them again: ends `disable` and `quarantine`, and overrides a publisher that has disabled its instance, until that enables it.
     #[default]
     Enable,
     /// Hides them from clients, however often they register again. For operators.
@@ -234,6 +244,9 @@ pub struct InstanceChange {
     /// What an instance keeps of the override that this one replaces. Where there is none, `duration` and `reason` count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub keep: Vec<OverrideTerm>,
+    /// For `disable` and `quarantine`: also replaces one that would last longer. Without this, that one stays.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shorten: bool,
     /// Of the instances that the query selects, only these. If the `ifMatch` of one fails, none changes.
     #[serde(default)]
     pub instances: Vec<Conditional<InstanceKey>>,
@@ -243,7 +256,7 @@ pub struct InstanceChange {
 }
 
 /// The instances that a change has touched.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 pub struct TouchedInstances {
     /// How many have matched: at least 1, at most 10,000.
@@ -252,10 +265,31 @@ pub struct TouchedInstances {
     pub instances: Vec<InstanceKey>,
     /// When the override ends by itself; with several ends, the last one.
     pub until: Option<Time>,
+    /// For each service of these instances, how many clients can call afterwards.
+    #[serde(default)]
+    pub remaining: Vec<RemainingInstances>,
+    /// The overrides that stay as they are, because they last longer than the action would.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept: Vec<OverrideInfo>,
+    /// The members that have not confirmed the change within a second. They get it when they are back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<MissingMember>,
     /// For `disable`, `quarantine` and the weight 0: the services that are left with so few instances that they fall back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fallbacks: Vec<ServiceFallback>,
     /// For the same changes: the sources of fallback rules that are left without a usable instance, as they were before; 100 at most.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lending: Vec<ServiceLending>,
+}
+
+/// The usable instances of a service: those that are healthy, are not hidden, and have a weight above 0. Borrowed ones do not count.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct RemainingInstances {
+    /// The service.
+    pub service: Name,
+    /// Their number before the change.
+    pub before: usize,
+    /// Their number after it.
+    pub usable: usize,
 }

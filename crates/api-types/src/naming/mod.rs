@@ -53,6 +53,8 @@ crate::endpoints! {
     /// 409 while it has instances.
     RemoveService: DELETE "service" (Conditional<Name>, Nothing) -> Nothing;
     /// Sets the health check for the persistent instances of a cluster.
+    ///
+    /// 409 for a service that takes only ephemeral instances, unless the kind is `none`.
     SetHealthCheck: PUT "service/check" (Conditional<ServiceClusterQuery>, Json<HealthCheck>) -> Json<Written<ServiceDetail>>;
     /// Lists instances, by service and address. Has also those that are hidden from clients.
     ListInstances: GET "instances" (InstancesQuery, Nothing) -> Json<Page<InstanceInfo>>;
@@ -62,7 +64,7 @@ crate::endpoints! {
     ListBorrowedInstances: GET "instances/borrowed" (InstancesQuery, Nothing) -> Json<Page<BorrowedInstance>>;
     /// Disables, enables or quarantines instances, or overrides their weight or metadata.
     ///
-    /// Name the instances by `ip` in the query, or by `instances` in the body. 404 when nothing matches. 403, and no
+    /// Name the instances by `ip` or `metadata` in the query, or by `instances` in the body. 404 when nothing matches. 403, and no
     /// change, when the caller may read a matching service but not change it.
     ///
     /// With the name of a service, `quarantine` also finds the instances of its sources at other sites, and hides them in this
@@ -92,6 +94,10 @@ crate::endpoints! {
     ///
     /// Asks all members.
     ListSubscribers: GET "subscribers" (SubscribersQuery, Nothing) -> Json<Page<SubscriberInfo>>;
+    /// Lists when and from where the lists of services were last read, also without a subscription.
+    ///
+    /// Asks all members. The query must have `name`, and takes no patterns. Has the first 100 services of that name.
+    ListLastReads: GET "subscribers/reads" (ServiceSelector, Nothing) -> Json<Page<ServiceReads>>;
     /// Lists clients with what they register, subscribe and listen to, by IP address.
     ///
     /// Asks all members. An instance with heartbeats has no client here: see `instances`.

@@ -257,6 +257,10 @@ pub enum ProblemKind {
     NodeWithoutVote,
     /// A note: `count` instances of the service are unhealthy, which is at least as many as are healthy.
     ManyUnhealthy,
+    /// A note: within 15 minutes, the service has lost `count` instances without a deregistration, and has fewer left.
+    MostInstancesLost,
+    /// A note: within 15 minutes, instances of the service have ended `count` times without a deregistration, and returned.
+    InstancesKeepEnding,
     /// A kind of a later version.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]
@@ -295,6 +299,8 @@ impl ProblemKind {
                 | Self::NodeDrained
                 | Self::NodeWithoutVote
                 | Self::ManyUnhealthy
+                | Self::MostInstancesLost
+                | Self::InstancesKeepEnding
         )
     }
 }

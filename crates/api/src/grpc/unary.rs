@@ -175,8 +175,10 @@ impl Unary {
                 // lives.
                 let verb = transport.established().map_or(Verb::Connect, |_| Verb::Renew);
                 record.describe(&ANONYMOUS, verb, None);
-                self.admit(transport, &ANONYMOUS, verb, None, "")?;
-                Ok(server_check::answer(transport))
+                match self.admit(transport, &ANONYMOUS, verb, None, "") {
+                    Ok(_) => Ok(server_check::answer(transport)),
+                    Err(refusal) => Err(server_check::paced(&self.exec, transport, refusal).await.into()),
+                }
             }
             // Nothing is done for the other types, so admission control only has to say whether the node serves. Like a
             // removal, such a request costs nothing.

@@ -12,6 +12,7 @@ use rollcall_consensus::parts::{fallbacks, restores};
 use rollcall_core::Limits;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_node::NodeError;
+use rollcall_node::override_forms::OverrideForm;
 use rollcall_transfer::backup::item::{Item, Known};
 use rollcall_transfer::backup::origin::Moment;
 use rollcall_transfer::backup::restore_report::RestoreReport;
@@ -279,7 +280,13 @@ impl Restore<'_> {
             Known::Rule(item) => put_rule(self.0, restorable_rule(self.0, &item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, &item).await?,
             Known::Override(service, row, value) => {
-                exec.with_node(|node, turn| node.registry().restore_override(&service, &row, value, turn));
+                exec.with_node(|node, turn| {
+                    let value = match node.override_forms.present() {
+                        OverrideForm::Partial => value,
+                        OverrideForm::Filled => node.registry().services().filled(&service, &row, value),
+                    };
+                    node.registry().restore_override(&service, &row, value, turn);
+                });
             }
             Known::Record(RecordKey::Switch(name), Record::Switch(value)) => {
                 exec.with_node(|node, turn| node.switches.set(&name, value, false, turn))

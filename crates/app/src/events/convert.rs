@@ -226,6 +226,16 @@ fn values(values: &Values) -> EventValues {
             metadata: pairs(metadata),
             ..none
         },
+        Values::PartialOverride {
+            weight,
+            enabled,
+            ref metadata,
+        } => EventValues {
+            enabled,
+            weight,
+            metadata: pairs(metadata),
+            ..none
+        },
         Values::Quarantine(until) => EventValues {
             quarantined: Some(true),
             until: until.map(Time),

@@ -1,7 +1,7 @@
 //! The parts of the override of a row, which operators set and end one by one.
 //!
-//! The registry keeps one override for a row, and that always has a weight and `enabled`, as in Nacos. A part that nobody
-//! has set has the registered value.
+//! A part that nobody has set follows the registration. The Nacos API and the previous release set all parts at once, so a part that
+//! has the registered value counts only with a note.
 
 use rollcall_api_types::naming::OverrideKind;
 use rollcall_core::registry::Override;
@@ -36,13 +36,13 @@ impl Aspect {
     /// True when this part makes readers see another value than the registered one. `registered` is `None` while the row
     /// is gone.
     pub(super) fn differs(self, over: &Override, registered: Option<&Instance>) -> bool {
-        let plain = neutral(registered);
+        let plain = Override::default().filled(registered);
         let is_registered =
             |key: &str, value: &str| registered.is_some_and(|i| i.metadata.get(key) == Some(value));
         match self {
-            Aspect::Disabled => !over.enabled && plain.enabled,
-            Aspect::Enabled => over.enabled && !plain.enabled,
-            Aspect::Weight => over.weight.to_bits() != plain.weight.to_bits(),
+            Aspect::Disabled => (over.enabled, plain.enabled) == (Some(false), Some(true)),
+            Aspect::Enabled => (over.enabled, plain.enabled) == (Some(true), Some(false)),
+            Aspect::Weight => over.weight.is_some() && over.weight != plain.weight,
             Aspect::Metadata => over
                 .metadata
                 .iter()
@@ -53,8 +53,8 @@ impl Aspect {
     /// The value of this part as a text, to notice a later change.
     pub(super) fn value(self, over: &Override) -> String {
         match self {
-            Aspect::Disabled | Aspect::Enabled => over.enabled.to_string(),
-            Aspect::Weight => over.weight.to_string(),
+            Aspect::Disabled | Aspect::Enabled => over.enabled.map(|it| it.to_string()).unwrap_or_default(),
+            Aspect::Weight => over.weight.map(|it| it.to_string()).unwrap_or_default(),
             Aspect::Metadata => {
                 let mut pairs: Vec<_> = over.metadata.iter().collect();
                 pairs.sort_unstable();
@@ -63,23 +63,14 @@ impl Aspect {
         }
     }
 
-    /// The override with the registered value in this part.
-    pub(super) fn reset(self, over: &Override, registered: Option<&Instance>) -> Override {
-        let (plain, mut over) = (neutral(registered), over.clone());
+    /// The override without this part.
+    pub(super) fn unset(self, over: &Override) -> Override {
+        let mut over = over.clone();
         match self {
-            Aspect::Disabled | Aspect::Enabled => over.enabled = plain.enabled,
-            Aspect::Weight => over.weight = plain.weight,
-            Aspect::Metadata => over.metadata = plain.metadata,
+            Aspect::Disabled | Aspect::Enabled => over.enabled = None,
+            Aspect::Weight => over.weight = None,
+            Aspect::Metadata => over.metadata = Metadata::default(),
         }
         over
-    }
-}
-
-/// The override that changes nothing.
-pub(super) fn neutral(registered: Option<&Instance>) -> Override {
-    Override {
-        weight: registered.map_or(1.0, |instance| instance.weight),
-        enabled: registered.is_none_or(|instance| instance.enabled),
-        metadata: Metadata::default(),
     }
 }

@@ -11,7 +11,7 @@ use rollcall_api_types::naming::{
 };
 use rollcall_api_types::{ApiError, Cursor, DEFAULT_GROUP, Page};
 use rollcall_core::model::host_port::join;
-use rollcall_core::{Freshness, Instance, RowKey, ServiceKey};
+use rollcall_core::{Freshness, Instance, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 
@@ -237,24 +237,6 @@ fn status_of(borrowed: &Instance) -> InstanceStatus {
         true => InstanceStatus::Healthy,
         false => InstanceStatus::Unhealthy,
     }
-}
-
-/// Each service of these rows, with the number of usable instances that it has without them.
-pub(super) fn usable_without(node: &Node, rows: &[(ServiceKey, RowKey)]) -> Vec<(ServiceKey, usize)> {
-    let mut by_service: BTreeMap<&ServiceKey, BTreeSet<&RowKey>> = BTreeMap::new();
-    for (service, row) in rows {
-        by_service.entry(service).or_default().insert(row);
-    }
-    let counted = by_service.into_iter().map(|(service, rows)| {
-        let Some(own) = node.registry().service(service).map(|found| found.shown()) else {
-            return (service.clone(), 0);
-        };
-        let left = own
-            .instances()
-            .filter(|it| it.is_usable() && !rows.contains(&it.row_key()));
-        (service.clone(), left.count())
-    });
-    counted.collect()
 }
 
 /// The fallbacks of those services for which so many usable instances are too few.

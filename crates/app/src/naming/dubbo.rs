@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use rollcall_api_types::naming::{Problem, ProblemKind};
-use rollcall_core::{ConfigurationKey, ServiceKey};
+use rollcall_core::{ConfigurationKey, Instance, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 
@@ -20,6 +20,14 @@ const PREFIX: &str = "providers:";
 const MAPPING_GROUP: &str = "mapping";
 /// Size of the largest such list that is read, in bytes.
 const MAX_MAPPING: u64 = 4_096;
+
+/// True for an instance of Dubbo: of an interface with the key `dubbo`, or of an application with keys below it.
+pub(crate) fn has_registered(instance: &Instance) -> bool {
+    instance
+        .metadata
+        .iter()
+        .any(|(key, _)| key.split('.').next() == Some("dubbo"))
+}
 
 /// The names of which this one may be the older spelling.
 fn full_names(service: &ServiceKey) -> Vec<ServiceKey> {

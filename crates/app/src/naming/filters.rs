@@ -5,17 +5,18 @@ use std::sync::Arc;
 
 use rollcall_api_types::naming::ServiceSelector;
 use rollcall_api_types::{ApiError, ErrorDetail};
-use rollcall_core::ServiceKey;
 use rollcall_core::model::host::without_brackets;
 use rollcall_core::model::service_key::GROUP_SEPARATOR;
 use rollcall_core::model::{glob, host};
 use rollcall_core::registry::Service;
+use rollcall_core::{Metadata, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_platform::ip_network::Network;
 use serde::{Deserialize, Serialize};
 
 use crate::request::names;
+use crate::request::text_filter::bounded;
 
 /// Number of names that a walk copies while it locks the catalogue.
 const BATCH: usize = 256;
@@ -233,6 +234,50 @@ impl IpFilter {
 /// True when a list of wanted values is empty, or has `value`.
 pub(super) fn is_among<T: PartialEq>(wanted: &[T], value: &T) -> bool {
     wanted.is_empty() || wanted.contains(value)
+}
+
+/// Largest number of conditions on metadata in one request.
+const CONDITIONS_MAX: usize = 16;
+
+/// Keys that the metadata of an instance must have, each perhaps with its value.
+pub(super) struct MetadataFilter(Vec<(String, Option<String>)>);
+
+impl MetadataFilter {
+    pub(super) fn read(conditions: &[String]) -> Result<Self, ApiError> {
+        if conditions.len() > CONDITIONS_MAX {
+            return Err(
+                ApiError::invalid("metadata", format!("at most {CONDITIONS_MAX} conditions"))
+                    .because(ErrorDetail::TooMany { max: CONDITIONS_MAX }),
+            );
+        }
+        let condition = |text: &String| {
+            bounded("metadata", Some(text))?;
+            let (key, value) = text
+                .split_once('=')
+                .map_or((text.as_str(), None), |(key, value)| (key, Some(value)));
+            match key.is_empty() {
+                true => Err(ApiError::invalid("metadata", "want key=value, or key")
+                    .because(ErrorDetail::form("key=value, key"))),
+                false => Ok((key.to_owned(), value.map(str::to_owned))),
+            }
+        };
+        conditions
+            .iter()
+            .map(condition)
+            .collect::<Result<_, _>>()
+            .map(MetadataFilter)
+    }
+
+    pub(super) fn is_any(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn has(&self, metadata: &Metadata) -> bool {
+        self.0.iter().all(|(key, wanted)| {
+            let value = metadata.get(key);
+            value.is_some_and(|value| wanted.as_ref().is_none_or(|wanted| wanted == value))
+        })
+    }
 }
 
 #[cfg(test)]

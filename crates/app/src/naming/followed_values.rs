@@ -42,8 +42,8 @@ pub fn follow(
         .iter()
         .filter(|(key, value)| registered.metadata.get(key) != Some(value));
     let values = Override {
-        weight: wanted.weight,
-        enabled: wanted.enabled,
+        weight: Some(wanted.weight),
+        enabled: Some(wanted.enabled),
         metadata: Metadata::from_pairs(added.cloned()),
     };
     for field in fields {

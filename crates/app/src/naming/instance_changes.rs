@@ -1,22 +1,25 @@
 //! Changes one instance or many, registers persistent ones, and deregisters.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use rollcall_api_types::naming::{
-    InstanceAction, InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance,
-    TouchedInstances,
+    InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance, OverrideInfo, OverrideTerm,
+    RemainingInstances, TouchedInstances,
 };
-use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Name};
-use rollcall_core::registry::Refusal;
-use rollcall_core::registry::{Kind, Override, Publisher};
-use rollcall_core::{Instance, Metadata, limits};
-use rollcall_node::{Node, NodeError, Turn};
+use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, MissingMember, MissingReason, Name};
+use rollcall_core::registry::{Kind, Publisher};
+use rollcall_core::{Instance, ServiceKey, limits};
+use rollcall_node::{Node, NodeError};
 use rollcall_runtime::executor::Executor;
+use tokio::time::{Instant, sleep};
 
 use crate::application::Application;
-use crate::naming::aspects::Aspect;
+use crate::naming::instance_action::Action;
 use crate::naming::instance_selection::{Row, Selection, TOUCHED_MAX};
 use crate::naming::notes::Intent;
-use crate::naming::override_changes::{edited, end_target, quarantine, set_aspect};
-use crate::naming::overrides::{Overrides, quarantines_of};
+use crate::naming::override_changes::end_target;
+use crate::naming::overrides::Overrides;
 use crate::naming::persistent_instances;
 use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
@@ -26,161 +29,33 @@ use crate::naming::{borrowed, instances, lending, rights};
 use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
-use crate::request::value_errors::{limit_detail, violation_detail};
 
-/// What a request does with each of its instances.
-enum Action {
-    Disable,
-    Enable,
-    Quarantine,
-    Weight(f64),
-    Metadata(Metadata, Vec<String>),
-    Reset(Aspect),
+/// Longest wait for the other members to confirm a change.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time between two looks at their confirmations.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// What a request does with one of its instances.
+struct Step<'a> {
+    row: &'a Row,
+    intent: Intent,
+    /// The overrides that the action would weaken.
+    outlasting: Vec<(Target, OverrideInfo)>,
 }
 
-impl Action {
-    /// Refuses fields that the action would ignore.
-    fn read(change: &InstanceChange, metadata_limit: usize) -> Result<Self, ApiError> {
-        let action = match change.action {
-            InstanceAction::Disable => Action::Disable,
-            InstanceAction::Enable => Action::Enable,
-            InstanceAction::Quarantine => Action::Quarantine,
-            InstanceAction::Weight => {
-                let missing = || ApiError::invalid("weight", "the action weight needs it");
-                Action::Weight(names::weight(change.weight.ok_or_else(missing)?)?)
-            }
-            InstanceAction::Metadata if change.metadata.is_empty() && change.remove_keys.is_empty() => {
-                return Err(ApiError::invalid(
-                    "metadata",
-                    "the action metadata needs it, or removeKeys",
-                ));
-            }
-            InstanceAction::Metadata => Action::Metadata(
-                names::metadata(&change.metadata, metadata_limit)?,
-                change.remove_keys.clone(),
-            ),
-            InstanceAction::ResetWeight => Action::Reset(Aspect::Weight),
-            InstanceAction::ResetMetadata => Action::Reset(Aspect::Metadata),
-        };
-        let takes_pairs = matches!(action, Action::Metadata(..));
-        let ends = matches!(action, Action::Enable | Action::Reset(_));
-        let ignored = [
-            (
-                "weight",
-                change.weight.is_some() && !matches!(action, Action::Weight(_)),
-            ),
-            ("metadata", !change.metadata.is_empty() && !takes_pairs),
-            ("removeKeys", !change.remove_keys.is_empty() && !takes_pairs),
-            ("duration", change.duration.is_some() && ends),
-            ("keep", !change.keep.is_empty() && ends),
-        ];
-        match ignored.into_iter().find(|(_, is_ignored)| *is_ignored) {
-            Some((field, _)) => Err(ApiError::invalid(field, "this action does not take it")),
-            None => Ok(action),
-        }
-    }
-
-    /// The override of a row that this action replaces.
-    fn replaced(&self, (service, row): &Row) -> Option<Target> {
-        let aspect = match self {
-            Action::Disable => Aspect::Disabled,
-            Action::Weight(_) => Aspect::Weight,
-            Action::Metadata(..) => Aspect::Metadata,
-            Action::Quarantine => return quarantines_of(service, row).into_iter().next(),
-            Action::Enable | Action::Reset(_) => return None,
-        };
-        Some(Target::Row(service.clone(), row.clone(), aspect))
-    }
-
-    /// Finds the refusals that do not depend on the other instances, before anything changes.
-    fn check(&self, node: &Node, sender: &Sender, (service, row): &Row) -> Result<(), NamingError> {
-        rights::check_write(sender, service)?;
-        let Some(details) = node
-            .registry()
-            .service(service)
-            .and_then(|service| service.details(row))
-        else {
-            let is_set = |quarantine: &Target| {
-                let key = quarantine.record_key();
-                key.is_some_and(|key| node.registry().records().get(&key).is_some())
-            };
-            return match self {
-                Action::Enable if quarantines_of(service, row).iter().any(is_set) => {
-                    rights::check_operator(sender)
-                }
-                _ => Ok(()),
-            };
-        };
-        match self {
-            Action::Enable if details.is_hidden => rights::check_operator(sender),
-            Action::Metadata(pairs, _) => {
-                let after = Instance {
-                    metadata: details.effective.metadata.overlaid(pairs),
-                    ..(*details.effective).clone()
-                };
-                let rules = node.records.write_checks();
-                let checked = rules
-                    .check_metadata(pairs)
-                    .and_then(|()| rules.check_change(&details.effective, &after));
-                let at = format!("{}:{} of service {}", row.ip, row.port, names::name_of(service));
-                let Err(refusal) = checked else { return Ok(()) };
-                let error = ApiError::invalid("metadata", format!("for {at}: {refusal}"));
-                Err(error
-                    .because(match refusal {
-                        Refusal::Limit(above) => limit_detail(above),
-                        Refusal::Rule(violation) => violation_detail(&violation),
-                    })
-                    .into())
-            }
-            _ => Ok(()),
-        }
-    }
-
-    fn apply(
-        &self,
-        node: &Node,
-        (service, row): &Row,
-        intent: &Intent,
-        turn: &mut Turn<'_>,
-    ) -> Result<(), NodeError> {
-        let target = |aspect| Target::Row(service.clone(), row.clone(), aspect);
-        let set = |aspect, edit: &dyn Fn(&mut Override), turn: &mut Turn<'_>| {
-            set_aspect(node, service, row, aspect, edit, intent, turn)
-        };
-        match self {
-            Action::Disable => set(Aspect::Disabled, &|over| over.enabled = false, turn),
-            Action::Weight(weight) => set(Aspect::Weight, &|over| over.weight = *weight, turn),
-            Action::Quarantine => quarantine(node, service, row, intent, turn),
-            Action::Reset(aspect) => end_target(node, &target(*aspect), turn),
-            Action::Metadata(pairs, removed) => {
-                let edit = |over: &mut Override| {
-                    let kept = over
-                        .metadata
-                        .iter()
-                        .filter(|(key, _)| !removed.iter().any(|gone| gone == key));
-                    over.metadata = Metadata::from_pairs(kept.cloned()).overlaid(pairs);
-                };
-                match edited(node, service, row, edit) {
-                    Some((over, _)) if over.metadata.is_empty() => {
-                        end_target(node, &target(Aspect::Metadata), turn)
-                    }
-                    _ => set(Aspect::Metadata, &edit, turn),
-                }
-            }
-            Action::Enable => {
-                let details = node
-                    .registry()
-                    .service(service)
-                    .and_then(|service| service.details(row));
-                match details.map(|details| details.shown.instance.enabled) {
-                    Some(false) => set(Aspect::Enabled, &|over| over.enabled = true, turn)?,
-                    Some(true) | None => end_target(node, &target(Aspect::Disabled), turn)?,
-                }
-                let quarantines = quarantines_of(service, row);
-                quarantines
-                    .iter()
-                    .try_for_each(|quarantine| end_target(node, quarantine, turn))
-            }
+impl<'a> Step<'a> {
+    fn of(
+        reader: &Overrides<'_>,
+        action: &Action,
+        (intent, kept): (&Intent, &[OverrideTerm]),
+        row: &'a Row,
+    ) -> Self {
+        let replaced = (!kept.is_empty()).then(|| reader.get(&action.replaced(row)?));
+        let intent = intent.keeping(kept, replaced.flatten());
+        Step {
+            row,
+            outlasting: action.outlasting(reader, row, intent.until),
+            intent,
         }
     }
 }
@@ -189,6 +64,9 @@ impl Action {
 /// can be changed or ended while none runs.
 fn touched_rows(selection: &Selection, node: &Node, sender: &Sender, action: &Action) -> Vec<Row> {
     let registered = selection.registered(node, sender);
+    if selection.needs_registration() {
+        return registered;
+    }
     let mut rows = selection.overridden(node, sender);
     rows.extend(registered);
     match action {
@@ -224,7 +102,7 @@ pub async fn change(
         exec.now(),
     )?;
     let (sender, is_dry_run, missing) = (sender.clone(), change.dry_run, no_match(selector));
-    let kept = change.keep.clone();
+    let (kept_terms, shortens) = (change.keep.clone(), change.shorten);
     let changing = app.scans().run(move |node| {
         let rows = touched_rows(&selection, node, &sender, &action);
         if rows.is_empty() {
@@ -235,25 +113,33 @@ pub async fn change(
             return Err(ApiError::new(ErrorCode::TooLarge, message).into());
         }
         rows.iter().try_for_each(|row| action.check(node, &sender, row))?;
-        let left = match action {
-            Action::Disable | Action::Quarantine | Action::Weight(0.0) => {
-                borrowed::usable_without(node, &rows)
-            }
-            _ => Vec::new(),
-        };
-        let lending = lending::of_emptied(&exec, &sender.scope, &left);
         let reader = Overrides {
             node,
             sender: &sender,
             now: exec.now(),
         };
-        let intents = Vec::from_iter(rows.iter().map(|row| {
-            let replaced = (!kept.is_empty()).then(|| reader.get(&action.replaced(row)?));
-            intent.keeping(&kept, replaced.flatten())
-        }));
-        let ends: Option<Vec<_>> = intents.iter().map(|intent| intent.until).collect();
+        let steps = rows
+            .iter()
+            .map(|row| Step::of(&reader, &action, (&intent, &kept_terms), row));
+        let (steps, keeping): (Vec<_>, Vec<_>) =
+            steps.partition(|step| shortens || step.outlasting.is_empty());
+        let kept = keeping.into_iter().flat_map(|step| step.outlasting);
+        let kept = Vec::from_iter(kept.map(|(_, longer)| longer));
+        let ends: Option<Vec<_>> = match steps.is_empty() {
+            true => kept.iter().map(|longer| longer.until).collect(),
+            false => steps.iter().map(|step| step.intent.until).collect(),
+        };
+        let mut remaining = remaining(node, &action, &rows);
+        let hides = matches!(action, Action::Disable | Action::Quarantine | Action::Weight(0.0));
+        let left = remaining.iter().filter(|_| hides);
+        let left = Vec::from_iter(left.map(|(service, counts)| ((*service).clone(), counts.usable)));
+        let lending = lending::of_emptied(&exec, &sender.scope, &left);
         if !is_dry_run {
-            apply(&exec, &sender, &action, &intents, &rows)?;
+            apply(&exec, &sender, &action, &steps)?;
+            // Another deployment may have acted meanwhile.
+            for (service, counts) in &mut remaining {
+                counts.usable = n_usable(node, service);
+            }
         }
         let key = |(service, row): &Row| InstanceKey {
             service: names::name_of(service),
@@ -265,6 +151,9 @@ pub async fn change(
             touched: rows.len(),
             instances: rows.iter().map(key).collect(),
             until: ends.into_iter().flatten().max(),
+            remaining: remaining.into_values().collect(),
+            kept,
+            missing: Vec::new(),
             fallbacks: borrowed::fallbacks_with(node, &left),
             lending,
         })
@@ -272,22 +161,76 @@ pub async fn change(
     changing.await
 }
 
-fn apply(
-    exec: &Executor,
-    sender: &Sender,
+fn n_usable(node: &Node, service: &ServiceKey) -> usize {
+    let found = node.registry().service(service);
+    found.map_or(0, |service| service.status().rows.usable())
+}
+
+/// The usable instances that an action would leave.
+fn remaining<'a>(
+    node: &Node,
     action: &Action,
-    intents: &[Intent],
-    rows: &[Row],
-) -> Result<(), ApiError> {
-    for (n_done, (row, intent)) in rows.iter().zip(intents).enumerate() {
-        let by = sender.event_author(intent.reason.as_deref());
-        let done = exec.with_node_as(by, |node, turn| action.apply(node, row, intent, turn));
+    rows: &'a [Row],
+) -> BTreeMap<&'a ServiceKey, RemainingInstances> {
+    let mut all = BTreeMap::new();
+    for (service, row) in rows {
+        let counts = all.entry(service).or_insert_with(|| {
+            let before = n_usable(node, service);
+            RemainingInstances {
+                service: names::name_of(service),
+                before,
+                usable: before,
+            }
+        });
+        if let Some(details) = node
+            .registry()
+            .service(service)
+            .and_then(|found| found.details(row))
+        {
+            let was_usable = details.effective.is_usable() && !details.is_hidden;
+            let with_row = counts.usable + usize::from(action.leaves_usable(&details));
+            counts.usable = with_row.saturating_sub(usize::from(was_usable));
+        }
+    }
+    all
+}
+
+fn apply(exec: &Executor, sender: &Sender, action: &Action, steps: &[Step<'_>]) -> Result<(), ApiError> {
+    for (n_done, step) in steps.iter().enumerate() {
+        let by = sender.event_author(step.intent.reason.as_deref());
+        let done = exec.with_node_as(by, |node, turn| {
+            action.apply(node, step.row, &step.intent, turn)?;
+            // The quarantine of all clusters is a record of its own.
+            let replaced = action.replaced(step.row).map(|target| target.key());
+            let mut others = step
+                .outlasting
+                .iter()
+                .filter(|(_, found)| Some(&found.key) != replaced.as_ref());
+            others.try_for_each(|(target, _)| end_target(node, target, turn))
+        });
         done.map_err(|error| {
-            let message = format!("only {n_done} of {} instances have changed: {error}", rows.len());
+            let message = format!("only {n_done} of {} instances have changed: {error}", steps.len());
             ApiError::new(ErrorCode::TooLarge, message)
         })?;
     }
     Ok(())
+}
+
+/// Waits until the members that serve have applied what this node has written so far. Returns all members that have not.
+pub async fn unconfirmed(app: &Application) -> Vec<MissingMember> {
+    let peers = &app.executor().node().peers;
+    let (position, deadline) = (peers.log_position(), Instant::now() + CONFIRMATION_TIMEOUT);
+    loop {
+        let behind = peers.behind(position);
+        if !behind.iter().any(|member| member.is_trusted()) || Instant::now() >= deadline {
+            let missing = behind.into_iter().map(|member| MissingMember {
+                node: member.address.into(),
+                reason: MissingReason::Silent,
+            });
+            return missing.collect();
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 fn no_match(selector: &InstanceSelector) -> ApiError {
@@ -296,7 +239,9 @@ fn no_match(selector: &InstanceSelector) -> ApiError {
         ip,
         port,
         cluster,
+        metadata,
     } = selector;
+    let metadata = (!metadata.is_empty()).then(|| metadata.join(","));
     let port = port.map(|port| port.to_string());
     let parts = [
         ("namespace", &services.namespace),
@@ -305,6 +250,7 @@ fn no_match(selector: &InstanceSelector) -> ApiError {
         ("ip", ip),
         ("port", &port),
         ("cluster", cluster),
+        ("metadata", &metadata),
     ];
     let given = parts
         .into_iter()

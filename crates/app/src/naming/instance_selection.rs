@@ -8,7 +8,7 @@ use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::{RowKey, ServiceKey};
 use rollcall_node::Node;
 
-use crate::naming::filters::{IpFilter, ServiceFilter};
+use crate::naming::filters::{IpFilter, MetadataFilter, ServiceFilter};
 use crate::naming::{borrowed, remote_sources, rows};
 use crate::request::names;
 use crate::request::sender::Sender;
@@ -24,6 +24,7 @@ pub(super) struct Selection {
     ip: IpFilter,
     port: Option<u16>,
     cluster: Option<String>,
+    metadata: MetadataFilter,
     /// The instances in the body; empty for all.
     named: BTreeSet<Row>,
 }
@@ -47,10 +48,11 @@ impl Selection {
         named: &[Conditional<InstanceKey>],
     ) -> Result<Self, ApiError> {
         let ip = IpFilter::read(selector.ip.as_deref())?;
-        if ip.is_any() && named.is_empty() {
+        let metadata = MetadataFilter::read(&selector.metadata)?;
+        if ip.is_any() && metadata.is_any() && named.is_empty() {
             return Err(ApiError::invalid(
                 "ip",
-                "it is required, unless the body has instances",
+                "it is required, unless the query has metadata, or the body instances",
             ));
         }
         if !ip.is_any() && ip.one().is_none() {
@@ -70,8 +72,14 @@ impl Selection {
                 .map(names::cluster)
                 .transpose()?
                 .map(str::to_owned),
+            metadata,
             named: named.collect::<Result<_, _>>()?,
         })
+    }
+
+    /// True when only instances that are registered now can match.
+    pub(super) fn needs_registration(&self) -> bool {
+        !self.metadata.is_any()
     }
 
     fn has(&self, ip: &str, port: u16, cluster: &str) -> bool {
@@ -158,7 +166,8 @@ impl Selection {
             let exists = |(service, row): &&Row| {
                 registry
                     .service(service)
-                    .is_some_and(|service| service.details(row).is_some())
+                    .and_then(|service| service.details(row))
+                    .is_some_and(|details| self.metadata.has(&details.effective.metadata))
             };
             return self
                 .named
@@ -171,7 +180,10 @@ impl Selection {
         let mut found = Vec::new();
         for service in self.services.walk_at(node, &sender.scope, "", &self.ip) {
             rows::each(&service, |instance, _| {
-                if found.len() <= TOUCHED_MAX && self.has(&instance.ip, instance.port, &instance.cluster) {
+                if found.len() <= TOUCHED_MAX
+                    && self.has(&instance.ip, instance.port, &instance.cluster)
+                    && self.metadata.has(&instance.metadata)
+                {
                     found.push((service.key.clone(), instance.row_key()));
                 }
             });

@@ -7,23 +7,20 @@ use rollcall_api_types::naming::{
     InstanceAttributes, InstanceInfo, InstancePublisher, InstanceQuery, InstanceStatus, InstancesQuery,
     PublisherKind,
 };
-use rollcall_api_types::{ApiError, Cursor, ErrorDetail, ItemKind, Page, Time};
+use rollcall_api_types::{ApiError, Cursor, ItemKind, Page, Time};
 use rollcall_core::model::host;
-use rollcall_core::registry::{Publication, Publisher, RowDetails, Service};
+use rollcall_core::registry::{Publication, Publisher, Record, RecordKey, RowDetails, RowOp, Service};
 use rollcall_core::{Instance, Now, RowAddress, RowKey, ServiceKey};
 use rollcall_node::Node;
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::naming::filters::{IpFilter, ServiceFilter, is_among, just_after};
+use crate::naming::filters::{IpFilter, MetadataFilter, ServiceFilter, is_among, just_after};
 use crate::naming::overrides::{Overrides, instance_etag};
 use crate::naming::rows;
 use crate::request::names;
 use crate::request::sender::Sender;
-use crate::request::text_filter::{TextFilter, bounded};
-
-/// Largest number of conditions on metadata in one request.
-const CONDITIONS_MAX: usize = 16;
+use crate::request::text_filter::TextFilter;
 
 /// The place after a row of a service, or without one after all its rows.
 type Place = (String, Option<(String, u16, String)>);
@@ -35,29 +32,12 @@ pub(super) struct InstanceFilter {
     port: Option<u16>,
     cluster: Option<String>,
     states: Vec<InstanceStatus>,
-    metadata: Vec<(String, Option<String>)>,
+    metadata: MetadataFilter,
     text: TextFilter,
 }
 
 impl InstanceFilter {
     pub(super) fn read(query: &InstancesQuery, services: ServiceFilter) -> Result<Self, ApiError> {
-        if query.metadata.len() > CONDITIONS_MAX {
-            return Err(
-                ApiError::invalid("metadata", format!("at most {CONDITIONS_MAX} conditions"))
-                    .because(ErrorDetail::TooMany { max: CONDITIONS_MAX }),
-            );
-        }
-        let condition = |text: &String| {
-            bounded("metadata", Some(text))?;
-            let (key, value) = text
-                .split_once('=')
-                .map_or((text.as_str(), None), |(key, value)| (key, Some(value)));
-            match key.is_empty() {
-                true => Err(ApiError::invalid("metadata", "want key=value, or key")
-                    .because(ErrorDetail::form("key=value, key"))),
-                false => Ok((key.to_owned(), value.map(str::to_owned))),
-            }
-        };
         Ok(InstanceFilter {
             services,
             ip: IpFilter::read(query.ip.as_deref())?,
@@ -69,7 +49,7 @@ impl InstanceFilter {
                 .transpose()?
                 .map(str::to_owned),
             states: query.state.clone(),
-            metadata: query.metadata.iter().map(condition).collect::<Result<_, _>>()?,
+            metadata: MetadataFilter::read(&query.metadata)?,
             text: TextFilter::read("text", query.text.as_deref())?,
         })
     }
@@ -80,15 +60,11 @@ impl InstanceFilter {
             && self.port.is_none()
             && self.cluster.is_none()
             && self.states.is_empty()
-            && self.metadata.is_empty()
+            && self.metadata.is_any()
             && self.text.is_any()
     }
 
     pub(super) fn has(&self, instance: &Instance, state: InstanceStatus) -> bool {
-        let has_pair = |(key, wanted): &(String, Option<String>)| {
-            let value = instance.metadata.get(key);
-            value.is_some_and(|value| wanted.as_ref().is_none_or(|wanted| wanted == value))
-        };
         self.ip.has(&instance.ip)
             && self.port.is_none_or(|port| port == instance.port)
             && self
@@ -96,7 +72,7 @@ impl InstanceFilter {
                 .as_ref()
                 .is_none_or(|cluster| *cluster == instance.cluster)
             && is_among(&self.states, &state)
-            && self.metadata.iter().all(has_pair)
+            && self.metadata.has(&instance.metadata)
             && (self.text.is_in_address(&instance.ip, instance.port)
                 || self.text.is_in(&instance.cluster)
                 || instance
@@ -315,7 +291,7 @@ fn described(reader: &Overrides<'_>, service: &ServiceKey, details: &RowDetails)
         InstanceStatus::Disabled | InstanceStatus::Quarantined => {
             overrides.iter().filter_map(|o| o.since).max()
         }
-        InstanceStatus::Healthy | InstanceStatus::Unhealthy => None,
+        InstanceStatus::Healthy | InstanceStatus::Unhealthy => health_written(reader, service, details),
     };
     let since = details.since.map(|(time, _)| Time(time.0)).or(written);
     let publications = std::iter::once(&details.shown).chain(&details.others);
@@ -324,6 +300,7 @@ fn described(reader: &Overrides<'_>, service: &ServiceKey, details: &RowDetails)
         state,
         healthy: details.effective.healthy,
         since: since.unwrap_or(reader.date_of(details.shown.stamp)),
+        since_is_unknown: since.is_none(),
         persistent: details.shown.instance.is_persistent,
         mirrored: details.shown.publisher == Publisher::Mirror,
         registered: attributes(&details.shown.instance),
@@ -333,6 +310,22 @@ fn described(reader: &Overrides<'_>, service: &ServiceKey, details: &RowDetails)
         overrides,
         may: reader.sender.may(service),
     }
+}
+
+/// When the health of a row was last written. All members have that stamp.
+fn health_written(reader: &Overrides<'_>, service: &ServiceKey, details: &RowDetails) -> Option<Time> {
+    let stamp = match details.shown.publisher {
+        Publisher::Beats if !details.effective.healthy => details.shown.stamp,
+        Publisher::Store => {
+            let key = RecordKey::Health(service.clone(), details.effective.row_key());
+            let RowOp::Record { stamp, record, .. } = reader.node.registry().records().op(&key)? else {
+                return None;
+            };
+            (record == Some(Record::Health(details.effective.healthy))).then_some(stamp)?
+        }
+        _ => return None,
+    };
+    Some(reader.date_of(stamp))
 }
 
 fn attributes(instance: &Instance) -> InstanceAttributes {

@@ -96,7 +96,7 @@ fn note(removals: &mut BTreeMap<ServiceKey, (u64, Cause)>, registry: &Registry, 
 }
 
 /// False also for a repair, a removal at Nacos and an unknown cause, behind which a deregistration may be.
-fn is_loss(cause: Cause) -> bool {
+pub(crate) fn is_loss(cause: Cause) -> bool {
     !matches!(
         cause,
         Cause::Deregistered

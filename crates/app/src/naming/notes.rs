@@ -149,10 +149,10 @@ impl Note {
         node.registry().table::<Note>().get(&target.key())
     }
 
-    /// The notes with an end, and the others in the buckets for which `is_meant` is true.
+    /// The notes that may end by themselves, and the others in the buckets for which `is_meant` is true.
     pub(super) fn ending_or_in(node: &Node, is_meant: impl Fn(usize) -> bool) -> Vec<DataEntry<Note>> {
         // This runs twice a second, and a search for the name of the field costs far less than parsing each note.
-        let may_end = |text: &str| text.contains("\"until\"");
+        let may_end = |text: &str| text.contains("\"until\"") || text.contains("\"kind\":\"enabled\"");
         let notes = node.registry().table::<Note>();
         notes.scan_texts(|bucket, text| is_meant(bucket) || may_end(text))
     }
@@ -216,7 +216,6 @@ mod tests {
     use rollcall_core::{Instance, RowKey, ServiceKey};
 
     use super::*;
-    use crate::naming::aspects::neutral;
 
     #[test]
     fn what_is_stored_never_changes() {
@@ -228,7 +227,13 @@ mod tests {
             since: Time(1_000),
             until: Some(Time(2_000)),
         };
-        let note = Note::of_row(&target, &intent, Aspect::Weight, &neutral(None), true);
+        let note = Note::of_row(
+            &target,
+            &intent,
+            Aspect::Weight,
+            &Override::default().filled(None),
+            true,
+        );
         let stored = concat!(
             r#"{"about":{"namespace":"public","group":"DEFAULT_GROUP","name":"orders","#,
             r#""ip":"10.0.0.7","port":80,"cluster":"DEFAULT","kind":"weight"},"by":"ann","reason":null,"#,

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo, OverrideKey};
 use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, Span};
 use rollcall_core::registry::{self, GUARD_MAX, HiddenRows, Override, Quarantine, Record, RecordKey};
-use rollcall_core::{Millis, RowKey, ServiceKey};
+use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, NodeError, Turn};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::naming::aspects::{Aspect, neutral};
+use crate::naming::aspects::Aspect;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::overrides::Overrides;
 use crate::naming::target::{Target, guarded};
@@ -118,24 +118,6 @@ pub(super) fn quarantine(
         .set(&RecordKey::Quarantine(service.clone(), rows), Some(record), turn)
 }
 
-/// The override that a row gets from `edit`, and whether it is the first one. `None` when there is neither a row
-/// nor an override.
-pub(super) fn edited(
-    node: &Node,
-    service: &ServiceKey,
-    row: &RowKey,
-    edit: impl FnOnce(&mut Override),
-) -> Option<(Override, bool)> {
-    let service = node.registry().service(service)?;
-    let former = service
-        .override_of(row)
-        .map(|over| Arc::unwrap_or_clone(over.value));
-    let is_first = former.is_none();
-    let mut over = former.or_else(|| Some(neutral(Some(&service.details(row)?.shown.instance))))?;
-    edit(&mut over);
-    Some((over, is_first))
-}
-
 /// Sets one part of the override of a row with `edit`. Does nothing when there is neither a row nor an override.
 pub(super) fn set_aspect(
     node: &Node,
@@ -146,23 +128,28 @@ pub(super) fn set_aspect(
     intent: &Intent,
     turn: &mut Turn<'_>,
 ) -> Result<(), NodeError> {
-    let Some((over, is_first)) = edited(node, service, row, &edit) else {
+    let form = node.override_forms.present();
+    let edited = |registered: Option<&Instance>, former: Option<&Override>| {
+        let mut over = former
+            .cloned()
+            .or_else(|| registered.map(|_| Override::default()))?;
+        edit(&mut over);
+        Some(form.of(over, registered))
+    };
+    let found = node.registry().service(service);
+    let details = found.as_ref().and_then(|service| service.details(row));
+    let former = found.and_then(|service| service.override_of(row));
+    let registered = details.as_ref().map(|details| &*details.shown.instance);
+    let Some(over) = edited(registered, former.as_ref().map(|former| &*former.value)) else {
         return Ok(());
     };
     // The note comes first, so that no override lacks its end. A note without its override does not count.
     let target = Target::Row(service.clone(), row.clone(), aspect);
-    Note::of_row(&target, intent, aspect, &over, is_first).store(node, turn)?;
-    let done = node.registry().change_override(
-        (service, row),
-        node.records.write_checks(),
-        |registered, former| {
-            let mut over = former.cloned().unwrap_or_else(|| neutral(registered));
-            edit(&mut over);
-            Some(over)
-        },
-        turn,
-    );
-    Ok(done?)
+    Note::of_row(&target, intent, aspect, &over, former.is_none()).store(node, turn)?;
+    let checks = node.records.write_checks();
+    Ok(node
+        .registry()
+        .change_override((service, row), checks, edited, turn)?)
 }
 
 /// Ends an override and removes its note. Does nothing when it is not set.
@@ -186,8 +173,7 @@ pub(super) fn end_target(
     Ok(())
 }
 
-/// Gives one part of an override the registered value. Removes the override when no other part is left, so that later
-/// registrations count in full.
+/// Unsets one part of an override. Removes the override when no other part counts, so that later registrations count in full.
 fn end_aspect(
     node: &Node,
     service: &ServiceKey,
@@ -196,7 +182,7 @@ fn end_aspect(
     turn: &mut registry::Turn<'_>,
 ) -> Result<(), NodeError> {
     let note_of = |aspect| Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));
-    let own = note_of(aspect);
+    let (own, form) = (note_of(aspect), node.override_forms.present());
     let others = Aspect::ALL.into_iter().filter(|other| *other != aspect);
     let others: Vec<_> = others.map(|other| (other, note_of(other))).collect();
     let done = node.registry().change_override(
@@ -204,11 +190,11 @@ fn end_aspect(
         node.records.write_checks(),
         |registered, former| {
             let former = former?;
-            let rest = aspect.reset(former, registered);
+            let rest = form.of(aspect.unset(former), registered);
             let is_noted = |(other, note): &(Aspect, Option<Note>)| {
                 note.as_ref().is_some_and(|note| note.fits_row(*other, &rest))
             };
-            // An override pins the weight that was registered then. That is no reason to keep it.
+            // A filled override pins what was registered then. That is no reason to keep it.
             let was_all = own.is_some_and(|note| note.is_all_of(former));
             let differs = !was_all && others.iter().any(|(other, _)| other.differs(&rest, registered));
             (differs || others.iter().any(is_noted)).then_some(rest)

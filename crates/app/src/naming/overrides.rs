@@ -210,7 +210,7 @@ impl Overrides<'_> {
             return None;
         }
         Some(with_etag(OverrideInfo {
-            weight: (aspect == Aspect::Weight).then_some(over.value.weight),
+            weight: over.value.weight.filter(|_| aspect == Aspect::Weight),
             metadata: (aspect == Aspect::Metadata).then(|| names::pairs_of(&over.value.metadata)),
             ..self.info(&target, note, Some(self.date_of(over.stamp)))
         }))

@@ -76,7 +76,7 @@ pub fn remove(app: &Application, name: &Name) -> Result<(), NamingError> {
 /// Sets the health check of a cluster.
 ///
 /// # Errors
-/// A value is wrong, or there is no such service.
+/// A value is wrong, there is no such service, or nobody would make the check.
 pub fn set_check(
     app: &Application,
     query: &ServiceClusterQuery,
@@ -85,6 +85,17 @@ pub fn set_check(
     let service = names::service_key(&query.service)?;
     let cluster = names::cluster_or_default(query.cluster.as_deref())?;
     let node = app.executor().node();
+    let is_ephemeral =
+        node.records.is_service(&service) && node.records.check_kind(&service, Kind::Persistent).is_err();
+    if is_ephemeral && check.kind != HealthCheckKind::None {
+        let message = format!(
+            "service {} takes only ephemeral instances, which get no health check",
+            query.service
+        );
+        return Err(ApiError::conflict(message)
+            .because(ErrorDetail::OnlyEphemeral)
+            .into());
+    }
     let former = node.records.cluster_settings(&service, &cluster);
     let settings = ClusterSettings {
         health_checker: health_checker(node, check)?.into(),

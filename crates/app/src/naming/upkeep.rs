@@ -99,6 +99,7 @@ fn end_overrides(exec: &Executor, round: usize) {
         let target = Target::read(&note.about).ok()?;
         let counts = still_counts(node, &target, &note);
         let is_due = match counts {
+            true if is_enabled_anyway(node, &target) => true,
             true => note
                 .intent
                 .until
@@ -131,10 +132,22 @@ fn is_native(node: &Node, service: &ServiceKey, row: &RowKey, over: &Override) -
     Aspect::ALL.into_iter().any(|aspect| {
         let note = Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));
         note.is_some_and(|note| {
-            let decides = over.enabled || aspect == Aspect::Disabled || note.is_all_of(over);
+            let decides = over.enabled != Some(false) || aspect == Aspect::Disabled || note.is_all_of(over);
             decides && note.fits_row(aspect, over) && note.intent.by != followed_values::AUTHOR
         })
     })
+}
+
+/// True for an `enable` against a registration that has enabled its instance since. It would only disarm the next shutdown hook.
+fn is_enabled_anyway(node: &Node, target: &Target) -> bool {
+    let Target::Row(service, row, Aspect::Enabled) = target else {
+        return false;
+    };
+    let details = node
+        .registry()
+        .service(service)
+        .and_then(|service| service.details(row));
+    details.is_some_and(|details| details.shown.instance.enabled)
 }
 
 fn still_counts(node: &Node, target: &Target, note: &Note) -> bool {

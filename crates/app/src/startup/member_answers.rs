@@ -29,6 +29,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<naming::busiest::BusiestHere>(),
     question_row::<naming::clients::ClientsHere>(),
     question_row::<naming::graph::GraphHere>(),
+    question_row::<naming::last_reads::LastReadsHere>(),
     question_row::<naming::dismissal::IsLost>(),
     question_row::<naming::override_changes::ReleaseList>(),
     question_row::<status::collect::OverviewHere>(),

@@ -6,6 +6,7 @@
 //! |---|---|---|
 //! | collect | `collect`, `reports` | asks all members; what they report |
 //! | | `service_scan`, `client_scan` | the scans of services, and of a member's clients |
+//! | | `losses` | services that lose instances without deregistrations |
 //! | | `overview_scans`, `shared_results` | their results, which callers share |
 //! | | `health`, `store_report`, `diagnosis` | the state of each member and of its store; which node is at fault |
 //! | | `self_checks`, `capacity`, `proxies` | what a node reads in its metrics; how full it is; signs of a wrong proxy |
@@ -25,6 +26,7 @@ mod diagnosis_tests;
 mod fallback_notes;
 pub(crate) mod health;
 mod lockouts;
+mod losses;
 mod member_problems;
 mod overview;
 pub(crate) mod overview_scans;

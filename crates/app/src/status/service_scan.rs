@@ -16,6 +16,7 @@ use crate::naming::overrides::Overrides;
 use crate::naming::rows;
 use crate::request::names;
 use crate::request::sender::Sender;
+use crate::status::losses;
 use crate::status::overview_scans::{SENT_MAX, SharedData};
 
 /// The counts and problems that each member knows in full.
@@ -65,7 +66,11 @@ pub(super) fn of_shared_data(
             count: Some(n_instances),
             ..no_healthy_instance(node, &service)
         });
-    let mut problems: Vec<_> = down.chain(notes).collect();
+    let losses = losses::notes(node.registry(), app.events(), is_meant);
+    let mut problems: Vec<_> = down
+        .chain(notes)
+        .chain(losses.into_iter().take(SENT_MAX))
+        .collect();
     let kept = node.registry().held_lists().held_services().into_iter();
     problems.extend(
         kept.filter(|(_, service)| is_meant(service))

@@ -1,13 +1,14 @@
 //! Explains a service by the list that its readers get.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rollcall_api_types::events::{
     Event, EventKind, InstanceExplanation, ServiceExplanation, WaitingSubscriber,
 };
 use rollcall_api_types::naming::SubscriberInfo;
 use rollcall_api_types::{ColdSort, Name, Time};
-use rollcall_core::{Now, Selection};
+use rollcall_core::{Instance, Now, Selection};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
@@ -34,6 +35,12 @@ pub(super) fn explain(
     let status = found.map(|found| found.status()).unwrap_or_default();
     let view = node.lists.query(&key, now).view;
     let called = || view.called(Selection::default());
+    let of_dubbo = |instance: &&Arc<Instance>| instance.enabled && dubbo::has_registered(instance);
+    let n_by_dubbo = view
+        .instances()
+        .filter(of_dubbo)
+        .count()
+        .saturating_sub(called().filter(of_dubbo).count());
     let emptied = last.filter(|last| last.kind == EventKind::ServiceEmpty && status.rows.usable() == 0);
     let waiting = waiting.iter().filter(|subscriber| subscriber.service == service);
     let mut waiting: Vec<_> = waiting
@@ -56,6 +63,7 @@ pub(super) fn explain(
         registered: status.rows.total(),
         usable: status.rows.usable(),
         called: called().count(),
+        called_by_dubbo: (n_by_dubbo > 0).then_some(n_by_dubbo),
         protect_threshold: view.protection().filter(|_| view.is_protected()),
         unregistered: !status.is_listed && last.is_none(),
         waiting,

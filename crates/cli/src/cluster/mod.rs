@@ -1,6 +1,7 @@
 //! The commands about the cluster as a whole.
 
 pub(crate) mod access_log;
+pub(crate) mod drain;
 pub(crate) mod members;
 pub(crate) mod namespaces;
 pub(crate) mod problem_words;

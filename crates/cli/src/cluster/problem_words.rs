@@ -62,6 +62,19 @@ fn lack_of_instances(problem: &Problem, name: &str) -> String {
     }
 }
 
+fn weakness(problem: &Problem, name: &str) -> String {
+    let count = problem.count.unwrap_or_default();
+    match problem.kind {
+        Kind::MostInstancesLost => {
+            format!("{name} has lost most of its instances, {count}, without deregistrations")
+        }
+        Kind::InstancesKeepEnding => {
+            format!("instances of {name} have ended {count} times without a deregistration")
+        }
+        _ => format!("at least half of the instances of {name} are unhealthy"),
+    }
+}
+
 fn refused(problem: &Problem, reason: &str) -> String {
     let applications = counted(problem.count.unwrap_or_default(), "application");
     let clients = problem.message.as_deref().unwrap_or_default();
@@ -161,7 +174,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::InterfaceUnregistered => format!("{name} has {callers}, but only its application registers"),
         Kind::NodeDrained => format!("{node} is drained"),
         Kind::NodeWithoutVote => format!("{node} has no vote in the store, and stands by for one"),
-        Kind::ManyUnhealthy => format!("at least half of the instances of {name} are unhealthy"),
+        Kind::ManyUnhealthy | Kind::MostInstancesLost | Kind::InstancesKeepEnding => weakness(problem, &name),
         Kind::Other => "one that only a newer release knows".into(),
     }
 }
@@ -177,7 +190,6 @@ fn advice_on_instances(problem: &Problem, subject: &str) -> String {
     let why = format!("See `rollcall why {subject}`");
     let or_dismiss = format!("{why}, or run `rollcall dismiss {subject}`");
     match problem.detail {
-        _ if problem.kind == Kind::KeptList => why,
         _ if problem.kind == Kind::InterfaceUnregistered => {
             format!("That is enough for Dubbo 3. {or_dismiss}")
         }
@@ -192,6 +204,7 @@ fn advice_on_instances(problem: &Problem, subject: &str) -> String {
 fn advice(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or_default();
     let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
+    let why = format!("See `rollcall why {subject}`");
     match problem.kind {
         Kind::Overloaded => "Its clients wait. See `rollcall clients --busiest`, or give it more CPU".into(),
         Kind::Minority => "It sends its clients to the others. See `rollcall members`".into(),
@@ -220,7 +233,7 @@ fn advice(problem: &Problem) -> String {
         Kind::GrpcProxySuspected | Kind::GrpcProxyFailing => {
             "Clients may lack their configurations and registrations. Let the proxy or mesh pass the gRPC port on as TCP, then restart them. Without a proxy, upgrade the SDK: Python needs 2.0.3".into()
         }
-        Kind::ProductionBorrows => format!("Its calls depend on that source. See `rollcall why {subject}`"),
+        Kind::ProductionBorrows => format!("Its calls depend on that source. {why}"),
         Kind::ProductionLinked => "Mark both namespaces, or remove the rule. See `rollcall fallbacks list -A`".into(),
         Kind::MemoryShort => "New clients and registrations may be refused. See `rollcall members`".into(),
         Kind::UnconfirmedLists => {
@@ -232,7 +245,7 @@ fn advice(problem: &Problem) -> String {
         Kind::SiteUnknown => "It adds nothing. Run `rollcall sites set`, or see `rollcall fallbacks list -A`".into(),
         Kind::WebhooksHeld => "If this cluster replaces the saved one, run `rollcall webhooks enable NAME`. If it is a copy, run `rollcall webhooks disable NAME`".into(),
         Kind::ReadBySites => "Its callers may use instances here without subscribing here. See `rollcall sites list`, and `rollcall status` there".into(),
-        Kind::NoHealthyInstance | Kind::KeptList => advice_on_instances(problem, &subject),
+        Kind::NoHealthyInstance | Kind::InterfaceUnregistered => advice_on_instances(problem, &subject),
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),
         Kind::RolloutPaused => format!("See `rollcall config rollout status {subject}`"),
@@ -256,14 +269,12 @@ fn advice(problem: &Problem) -> String {
         Kind::LimitReached => "Mend the caller, or raise the limit".into(),
         Kind::LimitNear => "Remove what is unused, or raise the limit".into(),
         Kind::HistoryFull => "Beyond it, busy configurations lose entries before history_life ends. Raise it if the disk has room".into(),
-        Kind::DiskSpaceLow => {
-            "A member that falls behind needs one. Enlarge that disk, or free space on it".into()
-        }
+        Kind::DiskSpaceLow => "A member that falls behind needs one. Enlarge that disk, or free space on it".into(),
         Kind::EventsLost => "Its timeline gets gaps. Check its disk, and see `rollcall events`".into(),
         Kind::AuditLogFailing => "Check the disk, and keep that log".into(),
         Kind::OldSettingsKept => "Check whether removed overrides or namespaces are back".into(),
         Kind::WebhookFailing => "See `rollcall webhooks`".into(),
-        Kind::InterfaceUnregistered | Kind::ManyUnhealthy => advice_on_instances(problem, &subject),
+        Kind::KeptList | Kind::ManyUnhealthy | Kind::MostInstancesLost | Kind::InstancesKeepEnding => why,
         Kind::NodeDrained => format!("It avoids gRPC clients. `rollcall drain {node} --undo` ends that"),
         Kind::NodeWithoutVote => way_to_a_vote(problem).into(),
         Kind::Other => "See `rollcall --version`".into(),

@@ -1,6 +1,6 @@
 //! Lets a person resolve the conflicts of a merge in an editor.
 
-use std::io::{self, IsTerminal};
+use std::io;
 use std::path::Path;
 
 use rollcall_formats::line_diff::{self, DiffTag};
@@ -41,11 +41,6 @@ pub(super) fn left_marker(text: &str) -> Option<String> {
     };
     let index = text.lines().position(is_marker)?;
     Some(format!("line {} still has the marker of a conflict", index + 1))
-}
-
-/// True when a person sees the questions of the command, and can answer them.
-pub(super) fn has_terminal() -> bool {
-    io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// A temporary file with this text, for the configuration with this data id.

@@ -1,7 +1,6 @@
 //! `rollcall config edit`. At a terminal, it merges the draft with what somebody else has published meanwhile.
 
 use std::fs;
-use std::io;
 use std::path::Path;
 
 use rollcall_api_types::Name;
@@ -12,7 +11,7 @@ use rollcall_formats::line_diff;
 use rollcall_transfer::import::folder::content::in_style_of;
 
 use super::arguments::{Attributes, Publishing};
-use super::conflict_markers::{has_terminal, keeping, left_marker, marked, new_draft, open_editor};
+use super::conflict_markers::{keeping, left_marker, marked, new_draft, open_editor};
 use super::publish::{Draft, NO_MD5, publish, refuse_encrypted, saved_content};
 use super::server::{Configuration, Server};
 use super::{keys, lookup};
@@ -20,6 +19,7 @@ use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::naming::selection::short_name;
 use crate::output::{counted, note};
+use crate::terminal::{agrees, has_terminal};
 
 /// Runs the command.
 pub(super) async fn edit(
@@ -136,14 +136,8 @@ fn confirm(name: &Name, kind: &str, texts: [&str; 2], doubts: &[String]) -> Resu
     let diff = line_diff::unified(("published", texts[0]), ("merged", texts[1]));
     diff.lines().for_each(note);
     keys::summary(before, after).iter().chain(doubts).for_each(note);
-    eprint!("Publish the merged content? [y/N] ");
-    let answer = io::stdin()
-        .lines()
-        .next()
-        .and_then(Result::ok)
-        .unwrap_or_default();
-    match answer.trim().to_ascii_lowercase().as_str() {
-        "y" | "yes" => Ok(()),
-        _ => Err(refusal("you have not agreed")),
+    match agrees("Publish the merged content?") {
+        true => Ok(()),
+        false => Err(refusal("you have not agreed")),
     }
 }

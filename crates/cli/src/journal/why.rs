@@ -103,6 +103,7 @@ fn lines(found: &Explanation, sites: &SiteRemarks) -> Output {
         let below = fallback
             .flat_map(|fallback| borrowed::explanation(fallback, service.usable))
             .chain(service.lending.iter().flat_map(lending::explanation))
+            .chain(service.called_by_dubbo.map(about_dubbo))
             .chain(sites.about(service))
             .chain(who_waits(service))
             .chain(refusals.iter().map(|refusal| about_refusal(refusal)))
@@ -234,6 +235,11 @@ fn elsewhere(similar: &[Name]) -> Option<String> {
     };
     let places: Vec<_> = similar.iter().map(place).collect();
     (!places.is_empty()).then(|| format!("Registered are: {}.", places.join("; ")))
+}
+
+fn about_dubbo(n_further: usize) -> String {
+    let further = counted(n_further, "further instance");
+    format!("Dubbo ignores health and weights, and calls {further}. `rollcall disable` stops that.")
 }
 
 fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: Time) -> (Tone, String) {

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
-use rollcall_core::Instance;
 use rollcall_migration::{Difference, Holdings, Subject, Value};
 use rollcall_transfer::backup::item::{Item, Known};
 use rollcall_transfer::backup::whole_file::Check;
@@ -38,12 +37,7 @@ pub(super) async fn read(here: &Server) -> Result<Holdings, ImportError> {
             Known::Override(service, row, value) => _ = overrides.insert((service, row), value),
             Known::Instance(service, registered) => {
                 let served = match overrides.remove(&(service.clone(), registered.row_key())) {
-                    Some(value) => Instance {
-                        weight: value.weight,
-                        enabled: value.enabled,
-                        metadata: registered.metadata.overlaid(&value.metadata),
-                        ..registered
-                    },
+                    Some(value) => value.laid_over(&registered),
                     None => registered,
                 };
                 holdings.add_instance(service, served);

@@ -1,22 +1,23 @@
-//! `rollcall disable`, `enable`, `quarantine` and `weight`: one instance, or all at one address.
+//! `rollcall disable`, `enable`, `quarantine` and `weight`: one instance, all at one address, or all with some metadata.
 
 use clap::{ArgAction, Args, Subcommand};
 use rollcall_api_types::naming::{
     ChangeInstances, InstanceAction, InstanceChange, InstanceSelector, InstancesQuery, ListInstances,
-    TouchedInstances,
+    OverrideInfo, OverrideKind, RemainingInstances, TouchedInstances,
 };
-use rollcall_api_types::{ErrorCode, Span};
+use rollcall_api_types::{DEFAULT_GROUP, ErrorCode, Name, Span};
 use rollcall_core::model::host_port::join;
 use rollcall_platform::printable::Printable;
 
-use super::selection::{Selection, short_name};
-use super::{borrowed, lending};
+use super::selection::{Address, Selection, short_name};
+use super::{acknowledgements, borrowed, lending};
 use crate::common_flags::{Scope, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::times::exact;
 use crate::output::{Output, counted, note};
 use crate::site_remarks::warn_of_readers;
+use crate::terminal::{agrees, has_terminal};
 
 /// Instances at one address among which `weight` looks for those of Dubbo.
 const N_INSPECTED: usize = 1_000;
@@ -25,10 +26,10 @@ const N_INSPECTED: usize = 1_000;
 pub(crate) enum Change {
     /// Hides instances from clients, until they are enabled or deregister
     #[command(override_usage = "rollcall disable [OPTIONS] [service] <ip or ip:port>")]
-    Disable(ForAWhile),
+    Disable(Hiding),
     /// Hides instances from clients, however often they register again
     #[command(override_usage = "rollcall quarantine [OPTIONS] [service] <ip or ip:port>")]
-    Quarantine(ForAWhile),
+    Quarantine(Hiding),
     /// Shows disabled and quarantined instances again
     #[command(override_usage = "rollcall enable [OPTIONS] [service] <ip or ip:port>")]
     Enable(AtAddress),
@@ -38,9 +39,10 @@ pub(crate) enum Change {
 }
 
 #[derive(Args)]
-#[command(arg = json(), after_help = "Without a service, it touches all instances at the address, in all namespaces.")]
+#[command(arg = json(), after_help = "Without a service, it touches all instances at the address, in all namespaces.\n\
+                                      With --metadata it needs no address, and then looks in one namespace, unless -A.")]
 pub(crate) struct AtAddress {
-    #[arg(num_args = 1..=3, action = ArgAction::Set, hide = true)]
+    #[arg(num_args = 1..=3, action = ArgAction::Append, hide = true)]
     words: Vec<String>,
     /// the address, in place of the argument
     #[arg(long, value_name = "address")]
@@ -50,6 +52,12 @@ pub(crate) struct AtAddress {
     /// only this cluster
     #[arg(long, value_name = "name")]
     cluster: Option<String>,
+    /// only the instances that have this metadata now
+    #[arg(short, long, value_name = "key=value")]
+    metadata: Vec<String>,
+    /// wait for the subscribers to acknowledge, up to 30s or this time
+    #[arg(long, value_name = "time", num_args = 0..=1, default_missing_value = "30s", conflicts_with = "dry_run")]
+    wait: Option<Span>,
     /// only list the instances that would be touched
     #[arg(long)]
     dry_run: bool,
@@ -67,84 +75,154 @@ pub(crate) struct ForAWhile {
     reason: Option<String>,
 }
 
+#[derive(Args)]
+pub(crate) struct Hiding {
+    #[command(flatten)]
+    terms: ForAWhile,
+    /// also replace one that would last longer
+    #[arg(long)]
+    shorten: bool,
+}
+
+impl ForAWhile {
+    fn of(self, action: InstanceAction, shorten: bool) -> (AtAddress, InstanceChange) {
+        let change = InstanceChange {
+            action,
+            duration: self.duration,
+            reason: self.reason,
+            shorten,
+            ..InstanceChange::default()
+        };
+        (self.instances, change)
+    }
+}
+
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, CommandError> {
-    let (name, arguments, duration, reason) = match change {
-        Change::Disable(it) => ("disable", it.instances, it.duration, it.reason),
-        Change::Quarantine(it) => ("quarantine", it.instances, it.duration, it.reason),
-        Change::Enable(instances) => ("enable", instances, None, None),
-        Change::Weight(it) => ("weight", it.instances, it.duration, it.reason),
+    let (name, mut verb, (mut arguments, mut change)) = match change {
+        Change::Disable(it) => (
+            "disable",
+            "disabled".to_owned(),
+            it.terms.of(InstanceAction::Disable, it.shorten),
+        ),
+        Change::Quarantine(it) => (
+            "quarantine",
+            "quarantined".into(),
+            it.terms.of(InstanceAction::Quarantine, it.shorten),
+        ),
+        Change::Enable(instances) => ("enable", "enabled".into(), (instances, InstanceChange::default())),
+        Change::Weight(it) => (
+            "weight",
+            "reset the weight of".into(),
+            it.of(InstanceAction::ResetWeight, false),
+        ),
     };
-    let mut words = arguments.words;
-    let (action, weight, verb) = match name {
-        "disable" => (InstanceAction::Disable, None, "disabled".into()),
-        "enable" => (InstanceAction::Enable, None, "enabled".into()),
-        "quarantine" => (InstanceAction::Quarantine, None, "quarantined".into()),
-        _ => match words.pop().unwrap_or_default().as_str() {
-            "reset" => (InstanceAction::ResetWeight, None, "reset the weight of".into()),
-            text => {
-                let weight = text
-                    .parse::<f64>()
-                    .ok()
-                    .filter(|weight| (0.0..=10_000.0).contains(weight));
-                let wrong =
-                    || CommandError::Usage(format!("{text:?} is no weight, want 0 to 10000, or reset"));
-                (
-                    InstanceAction::Weight,
-                    Some(weight.ok_or_else(wrong)?),
-                    format!("gave the weight {text} to"),
-                )
-            }
-        },
-    };
-    words.extend(arguments.ip);
-    let selection = match words.as_slice() {
-        [address] => Selection::new(call, &arguments.scope, None, Some(address)).await?,
-        [service, address] => Selection::new(call, &arguments.scope, Some(service), Some(address)).await?,
-        _ => {
-            return Err(CommandError::Usage(format!(
-                "{name} needs an address, or a service and an address"
-            )));
-        }
-    };
+    if name == "weight"
+        && let text = arguments.words.pop().unwrap_or_default()
+        && text != "reset"
+    {
+        let weight = text.parse::<f64>().ok();
+        let weight = weight.filter(|weight| (0.0..=10_000.0).contains(weight));
+        let wrong = || CommandError::Usage(format!("{text:?} is no weight, want 0 to 10000, or reset"));
+        (change.action, change.weight) = (InstanceAction::Weight, Some(weight.ok_or_else(wrong)?));
+        verb = format!("gave the weight {text} to");
+    }
+    change.dry_run = arguments.dry_run;
+    let selection = selection(call, name, &arguments).await?;
     let selector = InstanceSelector {
         services: selection.services.clone(),
         ip: selection.host(),
         port: selection.port(),
         cluster: arguments.cluster,
+        metadata: arguments.metadata,
     };
-    let change = InstanceChange {
-        action,
-        weight,
-        duration,
-        reason,
-        dry_run: arguments.dry_run,
-        ..InstanceChange::default()
+    if has_terminal() && !change.dry_run {
+        let preview = InstanceChange {
+            dry_run: true,
+            ..change.clone()
+        };
+        confirm(&send(call, &selection, &selector, &preview).await?)?;
+    }
+    let touched = send(call, &selection, &selector, &change).await?;
+    warn(call, &change, &touched).await;
+    warn_of_dubbo(call, &change, &selector).await;
+    let output = call.show(&touched, |touched| summary(&verb, touched, change.dry_run));
+    match arguments.wait {
+        Some(patience) => acknowledgements::wait(call, output, &touched, patience).await,
+        None => Ok(output.into()),
+    }
+}
+
+async fn selection(call: &Invocation, name: &str, arguments: &AtAddress) -> Result<Selection, CommandError> {
+    let words = Vec::from_iter(arguments.words.iter().chain(&arguments.ip).map(String::as_str));
+    let has_metadata = !arguments.metadata.is_empty();
+    let (service, address) = match words[..] {
+        [] if has_metadata => (None, None),
+        [word] if has_metadata && arguments.ip.is_none() && !Address::from(word).is_numeric() => {
+            (Some(word), None)
+        }
+        [address] => (None, Some(address)),
+        [service, address] => (Some(service), Some(address)),
+        _ => {
+            return Err(CommandError::Usage(format!(
+                "{name} needs an address or --metadata, perhaps after a service"
+            )));
+        }
     };
-    match call.connection.call::<ChangeInstances>(&selector, &change).await {
-        Ok(touched) => {
-            warn(call, &change, &touched).await;
-            warn_of_dubbo(call, &change, &selector).await;
-            let verb = if change.dry_run { "would touch" } else { &verb };
-            Ok(call.show(&touched, |touched| summary(verb, touched)).into())
+    Selection::new(call, &arguments.scope, service, address).await
+}
+
+async fn send(
+    call: &Invocation,
+    selection: &Selection,
+    selector: &InstanceSelector,
+    change: &InstanceChange,
+) -> Result<TouchedInstances, CommandError> {
+    match call.connection.call::<ChangeInstances>(selector, change).await {
+        Err(refusal) if refusal.code == Some(ErrorCode::NotFound) => {}
+        other => return Ok(other?),
+    }
+    let namespaces = call.namespaces().await.unwrap_or_default();
+    let named = namespaces
+        .iter()
+        .find(|it| Some(&it.id) == selection.services.namespace.as_ref());
+    if let Some(unread) = named.filter(|it| !it.may_services.read) {
+        return Err(CommandError::Failed(format!(
+            "nothing has changed: to find instances in namespace {}, this command needs the permission r",
+            unread.id
+        )));
+    }
+    let advice = match (&selection.services.name, &selection.address) {
+        (None, Some(word)) if !word.is_numeric() && word.port.is_none() => {
+            format!(". If {word} is a service, add an address or --metadata")
         }
-        Err(refusal) if refusal.code == Some(ErrorCode::NotFound) => {
-            let namespaces = call.namespaces().await.unwrap_or_default();
-            let named = namespaces
-                .iter()
-                .find(|it| Some(&it.id) == selection.services.namespace.as_ref());
-            if let Some(unread) = named.filter(|it| !it.may_services.read) {
-                return Err(CommandError::Failed(format!(
-                    "nothing has changed: to find instances in namespace {}, this command needs the permission r",
-                    unread.id
-                )));
-            }
-            let elsewhere = selection.elsewhere(call).await;
-            Err(CommandError::Failed(format!(
-                "there is no instance{selection}, so nothing has changed{elsewhere}"
-            )))
-        }
-        Err(refusal) => Err(refusal.into()),
+        _ => selection.elsewhere(call).await,
+    };
+    let with = match selector.metadata.is_empty() {
+        true => String::new(),
+        false => format!(" with {}", selector.metadata.join(" and ")),
+    };
+    Err(CommandError::Failed(format!(
+        "there is no instance{selection}{with}, so nothing has changed{advice}"
+    )))
+}
+
+/// Asks before a change hides the last usable instance of a service.
+fn confirm(preview: &TouchedInstances) -> Result<(), CommandError> {
+    let mut emptied = preview
+        .remaining
+        .iter()
+        .filter(|it| it.before > 0 && it.usable == 0)
+        .peekable();
+    if emptied.peek().is_none() {
+        return Ok(());
+    }
+    emptied.map(|counts| remaining_line(counts, true)).for_each(note);
+    match agrees("Go on?") {
+        true => Ok(()),
+        false => Err(CommandError::Failed(
+            "nothing has changed: you have not agreed".into(),
+        )),
     }
 }
 
@@ -163,6 +241,7 @@ async fn has_dubbo(call: &Invocation, selector: &InstanceSelector) -> bool {
         ip: selector.ip.clone(),
         port: selector.port,
         cluster: selector.cluster.clone(),
+        metadata: selector.metadata.clone(),
         ..InstancesQuery::default()
     };
     let page = call
@@ -190,7 +269,8 @@ async fn warn(call: &Invocation, change: &InstanceChange, touched: &TouchedInsta
     }
 }
 
-fn summary(verb: &str, touched: &TouchedInstances) -> Output {
+fn summary(verb: &str, touched: &TouchedInstances, is_dry_run: bool) -> Output {
+    let verb = if is_dry_run { "would touch" } else { verb };
     let until = touched.until.map(|until| format!(" until {}", exact(until)));
     let mut text = format!(
         "{verb} {}{}:\n",
@@ -202,5 +282,46 @@ fn summary(verb: &str, touched: &TouchedInstances) -> Output {
         let line = format_args!("{service} at {address} in namespace {}", key.service.namespace);
         text += &format!("  {}\n", Printable(line));
     }
+    let remaining = touched
+        .remaining
+        .iter()
+        .map(|counts| remaining_line(counts, is_dry_run));
+    for line in touched.kept.iter().map(kept_line).chain(remaining) {
+        text += &format!("{}\n", Printable(line));
+    }
     Output::Text(text)
+}
+
+fn kept_line(longer: &OverrideInfo) -> String {
+    let key = &longer.key;
+    let group = key.group.as_deref().unwrap_or(DEFAULT_GROUP);
+    let service = short_name(&Name::new(
+        &key.namespace,
+        group,
+        key.name.as_deref().unwrap_or_default(),
+    ));
+    let address = join(
+        key.ip.as_deref().unwrap_or_default(),
+        key.port.unwrap_or_default(),
+    );
+    let state = match key.kind {
+        OverrideKind::Quarantine => "quarantined",
+        _ => "disabled",
+    };
+    let end = longer
+        .until
+        .map_or("without an end".into(), |until| format!("until {}", exact(until)));
+    let by = longer.by.iter().map(|by| format!(", by {by}"));
+    let terms = String::from_iter(by.chain(longer.reason.iter().map(|reason| format!(", \"{reason}\""))));
+    format!("{service} at {address} stays {state} {end}{terms}; --shorten replaces that")
+}
+
+fn remaining_line(counts: &RemainingInstances, is_dry_run: bool) -> String {
+    let verb = if is_dry_run { "would have" } else { "has" };
+    let usable = match counts.usable {
+        0 => "no usable instance left".into(),
+        n => counted(n, "usable instance"),
+    };
+    let (name, namespace) = (short_name(&counts.service), &counts.service.namespace);
+    format!("{name} in namespace {namespace} {verb} {usable}")
 }

@@ -1,9 +1,10 @@
 //! `rollcall subscribers` and `clients`. Both ask all members.
 
 use clap::Args;
+use rollcall_api_types::Page;
 use rollcall_api_types::naming::{
-    BusiestQuery, CallerOrder, ClientInfo, ClientsQuery, ListClients, ListSubscribers, PushState,
-    SubscriberInfo, SubscribersQuery,
+    BusiestQuery, CallerOrder, ClientInfo, ClientsQuery, LastRead, ListClients, ListLastReads,
+    ListSubscribers, PushState, ServiceReads, SubscriberInfo, SubscribersQuery,
 };
 
 use super::selection::{Selection, Subject, short_name};
@@ -14,7 +15,7 @@ use crate::invocation::{Invocation, Outcome, api_name};
 use crate::output::colour::Tone;
 use crate::output::note;
 use crate::output::table::{Cell, Table, cell, maybe};
-use crate::output::times::age;
+use crate::output::times::{age, exact};
 use crate::site_remarks::warn_of_readers;
 
 /// The number of names that a cell shows.
@@ -83,6 +84,9 @@ pub(crate) async fn subscribers(call: &Invocation, arguments: Subscribers) -> Re
         query.services.namespace.as_deref().is_none_or(|own| own == id)
     })
     .await;
+    if !call.json {
+        note_last_reads(call, &selection, page.items.is_empty()).await;
+    }
     Ok(call.listed(
         &page,
         &format!("found no subscribers{selection}"),
@@ -92,6 +96,51 @@ pub(crate) async fn subscribers(call: &Invocation, arguments: Subscribers) -> Re
                 .column_if("NAMESPACE", selection.has_all_namespaces())
         },
     ))
+}
+
+/// Says who has read the list of a service, because proxies and scripts do that without a subscription.
+async fn note_last_reads(call: &Invocation, selection: &Selection, seems_unused: bool) {
+    let page = match &selection.services.name {
+        Some(_) => call
+            .connection
+            .call::<ListLastReads>(&selection.services, &())
+            .await
+            .ok(),
+        None => None,
+    };
+    let mut page = page.unwrap_or_else(|| Page::whole(Vec::new()));
+    if page.items.is_empty() && seems_unused {
+        note("readers without a subscription, such as proxies that use DNS, are not known here");
+    }
+    page.items.retain(|found| seems_unused || !found.reads.is_empty());
+    let without = String::from_iter(
+        page.missing
+            .iter()
+            .map(|member| format!(", without {}", member.node)),
+    );
+    for ServiceReads {
+        service,
+        since,
+        reads,
+    } in &page.items
+    {
+        let read = |it: &LastRead| {
+            format!(
+                "{} ago over {} from {}",
+                age(it.time),
+                api_name(&it.protocol),
+                it.ip
+            )
+        };
+        let reads = match reads.is_empty() {
+            true => "none".into(),
+            false => Vec::from_iter(reads.iter().map(read)).join(", "),
+        };
+        let (name, namespace, since) = (short_name(service), &service.namespace, exact(*since));
+        note(format_args!(
+            "last reads of {name} in namespace {namespace}, known since {since}{without}: {reads}"
+        ));
+    }
 }
 
 fn subscriber_row(subscriber: &SubscriberInfo) -> Vec<Cell> {

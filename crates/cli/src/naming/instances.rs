@@ -150,7 +150,7 @@ fn row(instance: &InstanceInfo) -> Vec<Cell> {
         cell(short_name(&key.service)),
         cell(join(&key.ip, key.port)),
         Cell::toned(api_name(&instance.state), tone),
-        cell(age(instance.since)),
+        maybe((!instance.since_is_unknown).then(|| age(instance.since))),
         cell(effective.weight),
         cell(&key.cluster),
         maybe(

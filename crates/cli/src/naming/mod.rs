@@ -1,5 +1,6 @@
 //! The commands about services, instances and their clients.
 
+mod acknowledgements;
 pub(crate) mod borrowed;
 mod busiest;
 pub(crate) mod changes;

@@ -51,7 +51,7 @@ impl Address {
     }
 
     /// True for an IP address or a network. Any other word may be the name of a service.
-    fn is_numeric(&self) -> bool {
+    pub(super) fn is_numeric(&self) -> bool {
         let ip = self.host.split('/').next().unwrap_or_default();
         ip_of(ip).is_some()
     }

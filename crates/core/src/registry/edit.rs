@@ -287,6 +287,7 @@ impl Registry {
             own: (self.me, time, turn.by.as_ref()),
         };
         if std::mem::take(&mut edit.rows.is_new) {
+            edit.rows.known_since = turn.now.wall;
             // Read the quarantines under the lock of the service, so that a later quarantine finds the service.
             edit.rows.hidden = self.records.hidden_rows(&service.key);
         }

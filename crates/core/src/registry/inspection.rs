@@ -60,6 +60,13 @@ pub struct RowOverride {
     pub registered: Option<Arc<Instance>>,
 }
 
+impl RowOverride {
+    /// The override with the registered values in its unset parts.
+    pub fn filled(&self) -> Override {
+        (*self.value).clone().filled(self.registered.as_deref())
+    }
+}
+
 impl Service {
     /// The state of the service. Reads no row.
     pub fn status(&self) -> ServiceStatus {

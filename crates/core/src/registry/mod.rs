@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `data_kind`, `released_forms`, `namespace_drain`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_checks`, `tombstone_expiry` | plain types |
-//! | `tombstones`, `masks`, `further_entries`, `address_filter`, `publisher_counts`, `answer_budget`, `compressed_text`, `compressed_lists`, `chunk`, `service`, `view`, `service_table`, `distinct_addresses`, `host_texts`, `list_compression`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `tombstones`, `masks`, `further_entries`, `address_filter`, `last_reads`, `publisher_counts`, `answer_budget`, `compressed_text`, `compressed_lists`, `chunk`, `service`, `view`, `service_table`, `distinct_addresses`, `host_texts`, `list_compression`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together. It has the writes; a read that needs one part is a method of that part |
 //! | `targets` | the row that an address means |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
@@ -50,6 +50,7 @@ mod further_entries;
 mod held_lists;
 mod host_texts;
 mod inspection;
+mod last_reads;
 mod list_compression;
 mod listing;
 mod listing_observer;
@@ -113,6 +114,7 @@ pub use entry_ops::OpWithEntries;
 pub use held_lists::{GUARD_MAX, HeldLists};
 pub use host_texts::HostTexts;
 pub use inspection::{RowDetails, RowOverride, ServiceStatus};
+pub use last_reads::{LastReads, ReadOver};
 pub use listing_observer::ListingObserver;
 pub use masking::SilenceCriteria;
 pub use mirrored_rows::{BridgedEntries, BridgedRows, FurtherByRow, MirrorWrite, NativeRow};

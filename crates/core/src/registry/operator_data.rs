@@ -2,12 +2,17 @@
 
 use std::sync::Arc;
 
+use crate::clock::Stamp;
+use crate::events::Cause;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
-use crate::registry::operation::{RowOp, VersionedValue};
+use crate::registry::edit::Author;
+use crate::registry::inspection::RowOverride;
+use crate::registry::operation::{RowOp, Versioned, VersionedValue};
 use crate::registry::overrides::Override;
 use crate::registry::row::overlaid;
 use crate::registry::rows_by_origin::Inventory;
+use crate::registry::service_table::ServiceTable;
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
 use crate::registry::write_checks::{Refusal, WriteChecks};
@@ -32,7 +37,48 @@ impl Inventory<'_> {
     }
 }
 
+impl ServiceTable {
+    /// An override of a row with the values that are registered now in its unset parts.
+    pub fn filled(&self, service: &ServiceKey, row: &RowKey, over: Override) -> Override {
+        let details = self.get(service).and_then(|service| service.details(row));
+        over.filled(details.as_ref().map(|details| &*details.shown.instance))
+    }
+}
+
 impl Registry {
+    /// The overrides with an unset part, sorted by service and row.
+    pub fn partial_overrides(&self) -> Vec<(ServiceKey, RowOverride)> {
+        let mut found = Vec::new();
+        for service in self
+            .overridden_services()
+            .iter()
+            .filter_map(|key| self.service(key))
+        {
+            let partial = service
+                .overrides()
+                .into_iter()
+                .filter(|over| over.value.is_partial());
+            found.extend(partial.map(|over| (service.key.clone(), over)));
+        }
+        found
+    }
+
+    /// Fills the unset parts of all overrides. Each new version is just above the former, so that a later change at another member wins.
+    pub fn fill_overrides(&self, turn: &mut Turn<'_>) {
+        for (service, over) in self.partial_overrides() {
+            let stamp = Stamp {
+                time: over.stamp.time + 1,
+                member: self.me(),
+            };
+            self.clock().observe(stamp.time);
+            let value = VersionedValue::Override(over.filled().into());
+            self.edit_existing(&service, turn, |edit| {
+                edit.because(Cause::Repair);
+                self.put_versioned(edit, &over.row, Versioned { stamp, value }, Author::This)
+            });
+        }
+    }
+
     /// Sets the override of a row that may come later. The write is newer than every version that this member knows.
     pub fn restore_override(&self, service: &ServiceKey, row: &RowKey, value: Override, turn: &mut Turn<'_>) {
         let value = VersionedValue::Override(Arc::new(value));

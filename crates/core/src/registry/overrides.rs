@@ -7,24 +7,59 @@ use smol_str::SmolStr;
 use crate::model::instance::Instance;
 use crate::model::metadata::Metadata;
 
-/// Values that an operator sets for a row. They replace the values of every publisher of the row.
-#[derive(Clone, PartialEq, Debug)]
+/// Values that an operator sets for a row. They replace the values of every publisher of the row. A part that nobody has set follows
+/// the registration.
+#[derive(Clone, PartialEq, Debug, Default)]
 pub struct Override {
     /// Weight that clients see.
-    pub weight: f64,
+    pub weight: Option<f64>,
     /// Whether clients see the row.
-    pub enabled: bool,
+    pub enabled: Option<bool>,
     /// Metadata that clients see in addition to the published metadata. If both have a key, the value of the override
     /// counts.
     pub metadata: Metadata,
 }
 
-/// A change of an override. The owner of the service applies the change, so two changes at the same moment do not undo
-/// each other.
+impl Override {
+    /// The instance that clients see in place of the registered one.
+    pub fn laid_over(&self, registered: &Instance) -> Instance {
+        Instance {
+            weight: self.weight.unwrap_or(registered.weight),
+            enabled: self.enabled.unwrap_or(registered.enabled),
+            metadata: registered.metadata.overlaid(&self.metadata),
+            ..registered.clone()
+        }
+    }
+
+    /// True when the weight or `enabled` follows the registration. The previous release has no such overrides.
+    pub fn is_partial(&self) -> bool {
+        self.weight.is_none() || self.enabled.is_none()
+    }
+
+    /// The same with the registered values in place of the unset parts, or the defaults while the row is gone.
+    #[must_use]
+    pub fn filled(self, registered: Option<&Instance>) -> Override {
+        Override {
+            weight: self.weight.or(Some(registered.map_or(1.0, |it| it.weight))),
+            enabled: self.enabled.or(Some(registered.is_none_or(|it| it.enabled))),
+            ..self
+        }
+    }
+}
+
+/// A change of an override by a call of the Nacos API, which sets more than it names, as Nacos does. The owner of the service applies
+/// the change, so two changes at the same moment do not undo each other.
 #[derive(Clone, PartialEq, Debug)]
 pub enum OverrideEdit {
-    /// Sets the whole override.
-    Replace(Override),
+    /// Sets all parts.
+    Replace {
+        /// Weight that clients see.
+        weight: f64,
+        /// Whether clients see the row.
+        enabled: bool,
+        /// All pairs of the override.
+        metadata: Metadata,
+    },
     /// Sets only the given values. Without an earlier override, the other values become weight 1 and enabled, even if
     /// the row has different ones.
     Patch {
@@ -46,7 +81,7 @@ impl OverrideEdit {
     /// The pairs that this change sets.
     pub fn pairs(&self) -> Option<&Metadata> {
         match self {
-            OverrideEdit::Replace(over) => Some(&over.metadata),
+            OverrideEdit::Replace { metadata, .. } => Some(metadata),
             OverrideEdit::Patch { metadata, .. } => metadata.as_ref(),
             OverrideEdit::Lay(pairs) => Some(pairs),
             OverrideEdit::TakeAway(_) => None,
@@ -61,24 +96,35 @@ impl OverrideEdit {
             let metadata = edit(former.unwrap_or(&Metadata::default()));
             let changes = former.map_or(!metadata.is_empty(), |former| *former != metadata);
             changes.then_some(Override {
-                weight: shown.weight,
-                enabled: shown.enabled,
+                weight: Some(shown.weight),
+                enabled: Some(shown.enabled),
                 metadata,
             })
         };
         match self {
-            OverrideEdit::Replace(over) => Some(over),
-            OverrideEdit::Patch {
+            OverrideEdit::Replace {
                 weight,
                 enabled,
                 metadata,
             } => Some(Override {
-                weight: weight.or(former.map(|over| over.weight)).unwrap_or(1.0),
-                enabled: enabled.or(former.map(|over| over.enabled)).unwrap_or(true),
-                metadata: metadata
-                    .or_else(|| former.map(|over| over.metadata.clone()))
-                    .unwrap_or_default(),
+                weight: Some(weight),
+                enabled: Some(enabled),
+                metadata,
             }),
+            OverrideEdit::Patch {
+                weight,
+                enabled,
+                metadata,
+            } => {
+                let former = former
+                    .cloned()
+                    .unwrap_or_else(|| Override::default().filled(None));
+                Some(Override {
+                    weight: weight.or(former.weight),
+                    enabled: enabled.or(former.enabled),
+                    metadata: metadata.unwrap_or(former.metadata),
+                })
+            }
             OverrideEdit::Lay(pairs) => as_shown(&|former| former.overlaid(&pairs)),
             OverrideEdit::TakeAway(keys) => as_shown(&|former| {
                 let keys: BTreeSet<_> = keys.iter().collect();
@@ -99,8 +145,8 @@ mod tests {
 
     fn over(weight: f64, pairs: &[(&str, &str)]) -> Override {
         Override {
-            weight,
-            enabled: false,
+            weight: Some(weight),
+            enabled: Some(false),
             metadata: metadata(pairs),
         }
     }
@@ -128,8 +174,8 @@ mod tests {
         };
         let made = patch(Some(2.0), None).applied(None, &shown());
         let wanted = Override {
-            weight: 2.0,
-            enabled: true,
+            weight: Some(2.0),
+            enabled: Some(true),
             metadata: Metadata::default(),
         };
         assert_eq!(made, Some(wanted));
@@ -138,6 +184,24 @@ mod tests {
         let made = patch(None, Some(metadata(&[("b", "2")]))).applied(Some(&former), &shown());
         assert_eq!(made, Some(over(3.0, &[("b", "2")])));
         assert_eq!(patch(None, None).applied(Some(&former), &shown()), Some(former));
+    }
+
+    /// DI-3
+    #[test]
+    fn an_unset_part_follows_the_registration_until_it_is_filled() {
+        let canary = Override {
+            weight: Some(0.1),
+            ..Override::default()
+        };
+        let filled = canary.clone().filled(Some(&shown()));
+        let ready = Instance {
+            enabled: true,
+            ..shown()
+        };
+        let seen =
+            [&canary, &filled].map(|over| (over.laid_over(&ready).weight, over.laid_over(&ready).enabled));
+        assert_eq!(seen, [(0.1, true), (0.1, false)]);
+        assert_eq!((canary.is_partial(), filled.is_partial()), (true, false));
     }
 
     #[test]

@@ -163,11 +163,6 @@ impl Row {
 pub(crate) fn overlaid(instance: &Arc<Instance>, over: Option<&Override>) -> Arc<Instance> {
     match over {
         None => instance.clone(),
-        Some(over) => Arc::new(Instance {
-            weight: over.weight,
-            enabled: over.enabled,
-            metadata: instance.metadata.overlaid(&over.metadata),
-            ..(**instance).clone()
-        }),
+        Some(over) => Arc::new(over.laid_over(instance)),
     }
 }

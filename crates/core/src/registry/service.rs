@@ -15,6 +15,7 @@ use crate::model::service_key::ServiceKey;
 use crate::registry::address_filter::AddressFilter;
 use crate::registry::client_id::ClientId;
 use crate::registry::further_entries::FurtherEntries;
+use crate::registry::last_reads::LastReads;
 use crate::registry::masks::Mask;
 use crate::registry::operation::VersionedKind;
 use crate::registry::overrides::Override;
@@ -31,6 +32,8 @@ use crate::sync::Mutex;
 pub struct Service {
     /// Key of the service.
     pub key: ServiceKey,
+    /// Its last reads at this member.
+    pub last_reads: LastReads,
     pub(crate) bucket: usize,
     view: ArcSwap<ServiceView>,
     reading: Mutex<Reading>,
@@ -90,6 +93,8 @@ pub(crate) struct Rows {
     pub(crate) n_usable: usize,
     /// Wall time since which it has no such row, if this member has seen that begin.
     pub(crate) unusable_since: Option<Millis>,
+    /// Wall time of the first write.
+    pub(crate) known_since: Millis,
     /// Time when the last row went.
     pub(crate) empty_since: Option<Millis>,
     /// Entry of the service in the catalogue: true when the service has an instance; `None` when there is no entry.
@@ -116,6 +121,7 @@ impl Service {
     pub(crate) fn new(key: ServiceKey, view: ServiceView, ref_time: RefTime, seed: u64) -> Self {
         let hasher = FixedState::with_seed(seed);
         Service {
+            last_reads: LastReads::default(),
             bucket: key.bucket(),
             view: ArcSwap::from_pointee(view),
             reading: Mutex::new(Reading { held: None, ref_time }),
@@ -139,6 +145,7 @@ impl Service {
                 changed_at: None,
                 n_usable: 0,
                 unusable_since: None,
+                known_since: Millis(0),
                 empty_since: None,
                 listed: None,
                 is_new: true,
@@ -181,6 +188,11 @@ impl Service {
     pub(crate) fn let_go(&self) -> Option<Millis> {
         let held = self.reading.lock().held.take();
         held.map(|held| held.until)
+    }
+
+    /// Wall time since which this member has had the service without a break.
+    pub fn known_since(&self) -> Millis {
+        self.rows.lock().known_since
     }
 
     /// The number of removals that the service remembers.

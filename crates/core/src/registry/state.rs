@@ -5,6 +5,7 @@
 //! of these locks must not call back.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -23,6 +24,7 @@ use crate::registry::clients::Clients;
 use crate::registry::digest::Digests;
 use crate::registry::flagged_queue::FlaggedQueue;
 use crate::registry::held_lists::HeldLists;
+use crate::registry::last_reads::ReadOver;
 use crate::registry::listing_observer::ListingObserver;
 use crate::registry::masks::MaskedServices;
 use crate::registry::metadata_pool::MetadataPool;
@@ -245,6 +247,13 @@ impl Registry {
         let latest = Millis(self.absent_ref_time.fetch_max(time.0, Ordering::Relaxed));
         drop(shard);
         (Arc::new(self.empty_view(key)), time.max(latest))
+    }
+
+    /// Notes that somebody has read the list of a service. Keeps nothing if the service does not exist.
+    pub fn note_read(&self, key: &ServiceKey, over: ReadOver, from: IpAddr, now: Now) {
+        if let Some(service) = self.services.shard(key).read().get(key) {
+            service.last_reads.note(over, from, now.wall);
+        }
     }
 
     /// The list of a service that does not exist.

@@ -133,11 +133,11 @@ impl Fixture {
     }
 
     fn override_with(&self, instance: &Instance, weight: f64, metadata: Metadata) {
-        let edit = OverrideEdit::Replace(Override {
+        let edit = OverrideEdit::Replace {
             weight,
             enabled: true,
             metadata,
-        });
+        };
         let key = instance.row_key();
         self.registry
             .edit_override(&service(), (&key).into(), edit, rules(), None, &mut self.turn())
@@ -1241,11 +1241,11 @@ fn carry_out(f: &Fixture, write: Write, next_client: &mut u64, clients: &mut BTr
             }
         }
         Write::Override(port, weight) => {
-            let edit = OverrideEdit::Replace(Override {
+            let edit = OverrideEdit::Replace {
                 weight: f64::from(weight),
                 enabled: true,
                 metadata: Metadata::default(),
-            });
+            };
             let set = f.registry.edit_override(
                 &service(),
                 RowAddress {
@@ -1375,7 +1375,7 @@ proptest! {
             let value = match kind {
                 0 => VersionedValue::NoBeat { expired: false },
                 1 => VersionedValue::Override(Arc::new(Override {
-                    weight: time as f64, enabled: true, metadata: Metadata::default(),
+                    weight: Some(time as f64), enabled: Some(true), metadata: Metadata::default(),
                 })),
                 _ => VersionedValue::Beat(Arc::new(at(port, (time * 2 + member) as f64))),
             };

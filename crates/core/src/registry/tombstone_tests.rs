@@ -34,8 +34,8 @@ fn written(time: Millis, is_set: bool) -> Vec<RowOp> {
         member: MemberId(2),
     };
     let over = Override {
-        weight: 2.0,
-        enabled: false,
+        weight: Some(2.0),
+        enabled: Some(false),
         metadata: Default::default(),
     };
     let record = RowOp::Record {

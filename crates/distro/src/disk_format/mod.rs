@@ -2,9 +2,8 @@
 //!
 //! They have a version of their own, apart from the messages between members: **every later build reads all earlier
 //! versions**. When an [`Op`] changes, the struct that is written today moves into this file under the name of its
-//! version, and stays readable for ever. A build writes only what the release before it can read too, so that a node
-//! can go back one release; a new version is therefore read one release before it is written. `tests/formats` has the
-//! bytes of each version.
+//! version, and stays readable for ever. After an orderly end, the files have only what the release before can read too,
+//! so that a node can go back one release. `tests/formats` has the bytes of each version.
 //!
 //! The release before version 1 stored messages between members instead: [`first_release`] reads them.
 
@@ -15,8 +14,8 @@ use rollcall_core::registry::RowOp;
 use rollcall_core::{MemberId, ServiceKey};
 
 use crate::codec::{self, CodecError};
-use crate::message::Op;
 use crate::message::convert::row_op;
+use crate::message::{Op, WireValue};
 
 /// The version that is written.
 pub const KEPT_VERSION: u8 = 1;
@@ -46,6 +45,20 @@ pub enum DiskSnapshotPart {
 }
 
 impl DiskSnapshotPart {
+    /// The service of each row that is no removal.
+    pub fn services_with_instances(&self) -> impl Iterator<Item = ServiceKey> {
+        let (DiskSnapshotPart::Connections { rows, .. } | DiskSnapshotPart::Beats { rows }) = self;
+        rows.iter().filter_map(|row| match row {
+            Op::Publish { service, .. }
+            | Op::Versioned {
+                service,
+                value: WireValue::Beat(_),
+                ..
+            } => Some(service.into()),
+            _ => None,
+        })
+    }
+
     /// Keeps the rows of the services for which `is_kept` holds. Returns false when that has left no row.
     pub fn retain(&mut self, is_kept: impl Fn(&ServiceKey) -> bool) -> bool {
         let (DiskSnapshotPart::Connections { rows, .. } | DiskSnapshotPart::Beats { rows }) = self;

@@ -30,6 +30,8 @@ pub struct LinkId {
 /// What is held of a member, and the link from it.
 #[derive(Debug, Default)]
 pub(crate) struct Inbound {
+    /// Format version that the peer reads on this link.
+    pub(super) format: u8,
     pub(super) link: Option<LinkId>,
     /// How the member starts. It is expected to tell from its first link on.
     pub(super) cold: ColdStart,

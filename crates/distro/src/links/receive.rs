@@ -30,7 +30,7 @@ use crate::links::inbound::{Inbound, LinkId};
 use crate::links::peer_table::Peer;
 use crate::links::{LinkError, Links};
 use crate::members::member::Member;
-use crate::message::convert::row_op;
+use crate::message::convert::{for_format, row_op};
 use crate::message::{
     Fixed64, Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
 };
@@ -87,6 +87,7 @@ impl Links {
         inbound.open(link, process, turn.now.mono);
         peer.forget_agreed();
         let format = hello.formats.1.min(self.config.newest_format);
+        inbound.format = format;
         self.members.table().note_format(peer.id, format);
         drop(inbound);
         self.start.step(turn);
@@ -135,7 +136,11 @@ impl Links {
         if inbound.link() != Some(link) {
             return None;
         }
-        inbound.next_reply()
+        let mut reply = inbound.next_reply()?;
+        if let Reply::Offer { rows } = &mut reply {
+            for_format(inbound.format, rows, &self.registry);
+        }
+        Some(reply)
     }
 
     // === frames ===

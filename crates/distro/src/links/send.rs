@@ -34,6 +34,7 @@ use crate::links::outbound::Outbound;
 use crate::links::silence_reports::NO_MEMBER;
 use crate::links::staged::RowsIn;
 use crate::links::{LinkError, Links};
+use crate::message::convert::for_format;
 use crate::message::{Frame, Op, Reply, Welcome};
 use crate::replication_log::Next;
 use crate::turn::{Effect, Progress, Turn};
@@ -93,7 +94,9 @@ impl Links {
         if outbound.link != Some(link) {
             return None;
         }
-        self.next_frame(&mut outbound, now)
+        let mut frame = self.next_frame(&mut outbound, now)?;
+        for_format(outbound.format, frame.ops_mut(), &self.registry);
+        Some(frame)
     }
 
     fn next_frame(&self, outbound: &mut Outbound, now: Now) -> Option<Frame> {

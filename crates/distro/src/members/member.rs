@@ -138,6 +138,11 @@ impl Member {
         self.format.is_some_and(|newest| format <= newest)
     }
 
+    /// True when it has said that it does not speak this format version. Of a member that has said nothing, neither is known.
+    pub fn lacks(&self, format: u8) -> bool {
+        self.has_spoken() && !self.speaks(format)
+    }
+
     /// It has answered this member or another one, and does not count as dead.
     pub fn is_reachable(&self) -> bool {
         self.death.is_none() && self.said.is_some() && !self.disowns

@@ -6,12 +6,13 @@ use rollcall_core::registry::{
     ClientId, ClusterSettings, Guarded, HiddenRows, NamespaceSettings, OpWithEntries, Override, OverrideEdit,
     Quarantine, Record, RecordKey, RowOp, ServiceSettings, VersionedValue,
 };
-use rollcall_core::{Instance, MemberId, Metadata, Millis, RowKey, ServiceKey, Stamp};
+use rollcall_core::{Instance, MemberId, Metadata, Millis, Registry, RowKey, ServiceKey, Stamp};
 use smol_str::SmolStr;
 
+use super::PARTIAL_OVERRIDES;
 use super::forward::WireOverrideEdit;
 use super::record::{WireGuarded, WireRecord, WireRecordKey};
-use super::row::{Op, WireClient, WireInstance, WireOverride, WireValue};
+use super::row::{Op, WireClient, WireInstance, WireOverride, WirePartialOverride, WireValue};
 use super::service::{WireRow, WireService};
 use super::text::WireText;
 
@@ -91,18 +92,36 @@ impl From<WireInstance> for Instance {
     }
 }
 
-impl From<&Override> for WireOverride {
+impl From<&Override> for WireValue {
     fn from(over: &Override) -> Self {
-        WireOverride {
-            weight: over.weight,
-            enabled: over.enabled,
-            metadata: pairs(&over.metadata),
+        let metadata = pairs(&over.metadata);
+        match (over.weight, over.enabled) {
+            (Some(weight), Some(enabled)) => WireValue::Override(WireOverride {
+                weight,
+                enabled,
+                metadata,
+            }),
+            (weight, enabled) => WireValue::PartialOverride(WirePartialOverride {
+                weight,
+                enabled,
+                metadata,
+            }),
         }
     }
 }
 
 impl From<WireOverride> for Override {
     fn from(wire: WireOverride) -> Self {
+        Override {
+            weight: Some(wire.weight),
+            enabled: Some(wire.enabled),
+            metadata: metadata(wire.metadata),
+        }
+    }
+}
+
+impl From<WirePartialOverride> for Override {
+    fn from(wire: WirePartialOverride) -> Self {
         Override {
             weight: wire.weight,
             enabled: wire.enabled,
@@ -111,10 +130,35 @@ impl From<WireOverride> for Override {
     }
 }
 
+/// Rewrites operations for a member that speaks `format`: the previous release gets each override with its parts filled in.
+pub(crate) fn for_format(format: u8, ops: &mut [Op], registry: &Registry) {
+    if format >= PARTIAL_OVERRIDES {
+        return;
+    }
+    for op in ops {
+        if let Op::Versioned {
+            service, row, value, ..
+        } = op
+            && let WireValue::PartialOverride(over) = value
+        {
+            let (service, row) = ((&*service).into(), row.clone().into());
+            *value = (&registry.services().filled(&service, &row, over.clone().into())).into();
+        }
+    }
+}
+
 impl From<&OverrideEdit> for WireOverrideEdit {
     fn from(edit: &OverrideEdit) -> Self {
         match edit {
-            OverrideEdit::Replace(over) => WireOverrideEdit::Replace(over.into()),
+            OverrideEdit::Replace {
+                weight,
+                enabled,
+                metadata,
+            } => WireOverrideEdit::Replace(WireOverride {
+                weight: *weight,
+                enabled: *enabled,
+                metadata: pairs(metadata),
+            }),
             OverrideEdit::Patch {
                 weight,
                 enabled,
@@ -135,7 +179,11 @@ impl From<&OverrideEdit> for WireOverrideEdit {
 impl From<WireOverrideEdit> for OverrideEdit {
     fn from(wire: WireOverrideEdit) -> Self {
         match wire {
-            WireOverrideEdit::Replace(over) => OverrideEdit::Replace(over.into()),
+            WireOverrideEdit::Replace(over) => OverrideEdit::Replace {
+                weight: over.weight,
+                enabled: over.enabled,
+                metadata: metadata(over.metadata),
+            },
             WireOverrideEdit::Patch {
                 weight,
                 enabled,
@@ -321,7 +369,7 @@ impl From<&RowOp> for Op {
                 member: stamp.member.0,
                 value: match value {
                     VersionedValue::Beat(instance) => WireValue::Beat((&**instance).into()),
-                    VersionedValue::Override(over) => WireValue::Override((&**over).into()),
+                    VersionedValue::Override(over) => (&**over).into(),
                     VersionedValue::NoBeat { expired } => WireValue::NoBeat { expired: *expired },
                     VersionedValue::NoOverride => WireValue::NoOverride,
                     VersionedValue::Mirror(instance) => WireValue::Mirror {
@@ -394,6 +442,7 @@ pub(crate) fn row_op(op: Op, origin: MemberId) -> RowOp {
             let value = match value {
                 WireValue::Beat(instance) => VersionedValue::Beat(Arc::new(instance.into())),
                 WireValue::Override(over) => VersionedValue::Override(Arc::new(over.into())),
+                WireValue::PartialOverride(over) => VersionedValue::Override(Arc::new(over.into())),
                 WireValue::NoBeat { expired } => VersionedValue::NoBeat { expired },
                 WireValue::NoOverride => VersionedValue::NoOverride,
                 WireValue::Mirror {
@@ -448,8 +497,8 @@ mod tests {
             member: origin,
         };
         let over = Override {
-            weight: 0.0,
-            enabled: false,
+            weight: Some(0.0),
+            enabled: Some(false),
             metadata: instance.metadata.clone(),
         };
         let versioned = |value| RowOp::Versioned {
@@ -475,7 +524,11 @@ mod tests {
             },
             RowOp::ClientGone { client },
             versioned(VersionedValue::Beat(instance.clone())),
-            versioned(VersionedValue::Override(Arc::new(over))),
+            versioned(VersionedValue::Override(Arc::new(over.clone()))),
+            versioned(VersionedValue::Override(Arc::new(Override {
+                enabled: None,
+                ..over
+            }))),
             versioned(VersionedValue::NoBeat { expired: true }),
             versioned(VersionedValue::NoOverride),
             versioned(VersionedValue::Mirror(Some(instance.clone()))),

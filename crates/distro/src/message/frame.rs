@@ -181,6 +181,32 @@ pub enum Frame {
     Nothing,
 }
 
+impl Frame {
+    /// Its operations.
+    pub(crate) fn ops(&self) -> &[Op] {
+        match self {
+            Frame::SnapshotRows { rows, .. }
+            | Frame::Orphans { rows, .. }
+            | Frame::Rows { rows }
+            | Frame::RowsOf { rows, .. }
+            | Frame::Ops { ops: rows, .. } => rows,
+            _ => &[],
+        }
+    }
+
+    /// The same, to change them.
+    pub(crate) fn ops_mut(&mut self) -> &mut [Op] {
+        match self {
+            Frame::SnapshotRows { rows, .. }
+            | Frame::Orphans { rows, .. }
+            | Frame::Rows { rows }
+            | Frame::RowsOf { rows, .. }
+            | Frame::Ops { ops: rows, .. } => rows,
+            _ => &mut [],
+        }
+    }
+}
+
 /// From the member that accepts.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub enum Reply {

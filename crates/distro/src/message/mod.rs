@@ -27,6 +27,9 @@ pub(crate) use probe::hash_of;
 pub use probe::{Found, Liveness, News, Probe, State};
 pub use provenance::{WireAuthor, WireProvenance};
 pub use record::{WireGuarded, WireRecord, WireRecordKey};
-pub use row::{Op, WireClient, WireInstance, WireOverride, WireValue};
+pub use row::{Op, WireClient, WireInstance, WireOverride, WirePartialOverride, WireValue};
 pub use service::{WireRow, WireService};
 pub use text::WireText;
+
+/// The first format version with overrides of which a part is unset.
+pub const PARTIAL_OVERRIDES: u8 = 9;

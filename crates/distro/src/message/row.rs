@@ -23,13 +23,24 @@ pub struct WireInstance {
     pub instance_id: Option<WireText>,
 }
 
-/// What an operator has set beside a row.
+/// What an operator has set beside a row, if that has all parts.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub struct WireOverride {
     /// Weight.
     pub weight: f64,
     /// Enabled.
     pub enabled: bool,
+    /// Pairs laid over the registered metadata.
+    pub metadata: Vec<(WireText, WireText)>,
+}
+
+/// An override of which a part follows the registration.
+#[derive(Clone, Debug, PartialEq, Encode, Decode)]
+pub struct WirePartialOverride {
+    /// Weight.
+    pub weight: Option<f64>,
+    /// Enabled.
+    pub enabled: Option<bool>,
     /// Pairs laid over the registered metadata.
     pub metadata: Vec<(WireText, WireText)>,
 }
@@ -62,6 +73,8 @@ pub enum WireValue {
         /// Number of the registry.
         source: u8,
     },
+    /// An override with an unset part. From format 9 on.
+    PartialOverride(WirePartialOverride),
 }
 
 /// A connection that publishes rows. The message says elsewhere which member holds or held the connection.
@@ -136,4 +149,15 @@ impl Op {
             returns_slowly: false,
         },
     };
+
+    /// True when it sets an override with an unset part.
+    pub(crate) fn is_partial_override(&self) -> bool {
+        matches!(
+            self,
+            Op::Versioned {
+                value: WireValue::PartialOverride(_),
+                ..
+            }
+        )
+    }
 }

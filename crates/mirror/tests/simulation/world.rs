@@ -107,8 +107,8 @@ pub(crate) fn set_override(
 ) {
     let shown = registry.service(service).unwrap().details(row).unwrap().effective;
     let mut value = Override {
-        weight: shown.weight,
-        enabled: shown.enabled,
+        weight: Some(shown.weight),
+        enabled: Some(shown.enabled),
         metadata: Default::default(),
     };
     change(&mut value);
@@ -164,7 +164,7 @@ impl World {
     /// What an operator does at Rollcall.
     pub(crate) fn set_override(&mut self, service: &ServiceKey, port: u16, weight: f64, enabled: bool) {
         self.disabled_by_nacos.remove(&(service.clone(), port));
-        let change = |value: &mut Override| (value.weight, value.enabled) = (weight, enabled);
+        let change = |value: &mut Override| (value.weight, value.enabled) = (Some(weight), Some(enabled));
         self.write(|registry, turn| {
             set_override(registry, service, &crate::instance(port).row_key(), change, turn)
         });
@@ -309,10 +309,10 @@ impl World {
                     Action::Follow(service, there, fields) => {
                         let change = |value: &mut Override| {
                             if fields.contains(&Field::Weight) {
-                                value.weight = there.weight;
+                                value.weight = Some(there.weight);
                             }
                             if fields.contains(&Field::Enabled) {
-                                value.enabled = there.enabled;
+                                value.enabled = Some(there.enabled);
                                 self.disabled_by_nacos.insert((service.clone(), there.port));
                             }
                         };

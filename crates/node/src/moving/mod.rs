@@ -8,6 +8,7 @@
 //! | `evacuation` | the pace at which `minority` and `store_lag` send all clients away |
 //! | `even_out` | sends a few clients to members with fewer |
 //! | `minority` | sends clients to the larger side of a cut network |
+//! | `redials` | slows down clients that cannot move, and dial this node again |
 //! | `store_lag` | sends clients to members whose copies of the store are current |
 
 pub mod ask_to_move;
@@ -15,4 +16,5 @@ pub(crate) mod drained_members;
 mod evacuation;
 pub(crate) mod even_out;
 pub(crate) mod minority;
+pub mod redials;
 pub(crate) mod store_lag;

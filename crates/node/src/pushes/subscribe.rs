@@ -2,7 +2,8 @@
 
 use std::sync::atomic::Ordering;
 
-use rollcall_core::{ClusterFilter, Millis, ServiceKey};
+use rollcall_core::registry::ReadOver;
+use rollcall_core::{ClusterFilter, Millis, Now, ServiceKey};
 
 use crate::clients::connection::Connection;
 use crate::error::NodeError;
@@ -43,6 +44,7 @@ impl Pushes {
         turn: &mut Turn<'_>,
     ) -> Result<ServiceAnswer, NodeError> {
         let id = connection.id;
+        self.note_read(connection, service, turn.now);
         let mut topic = self.topics.get_or_new(service);
         // Read under the lock of the topic, so that each later change finds the subscription.
         let answer = self.lists.serve(service, turn.now);
@@ -84,6 +86,7 @@ impl Pushes {
         turn: &mut Turn<'_>,
     ) -> Result<ServiceAnswer, NodeError> {
         let connection = self.connections.naming(id, turn.now)?;
+        self.note_read(&connection, service, turn.now);
         self.remove(id, service, Some(&connection), |s| s.clusters == clusters);
         Ok(self.lists.query(service, turn.now))
     }
@@ -102,8 +105,18 @@ impl Pushes {
     }
 
     /// Ends every subscription of a closed connection to a service.
-    pub(crate) fn forget(&self, id: ConnectionId, service: &ServiceKey) {
-        self.remove(id, service, None, |_| true);
+    pub(crate) fn forget(&self, connection: &Connection, service: &ServiceKey, now: Now) {
+        self.note_read(connection, service, now);
+        self.remove(connection.id, service, None, |_| true);
+    }
+
+    /// SDKs subscribe also for a single read, so a job that has ended leaves no other trace.
+    fn note_read(&self, connection: &Connection, service: &ServiceKey, now: Now) {
+        if let Ok(from) = connection.info.remote_ip.parse() {
+            self.context
+                .registry
+                .note_read(service, ReadOver::Grpc, from, now);
+        }
     }
 
     /// Removes subscriptions. `connection` is the one that they belong to, if it is open.

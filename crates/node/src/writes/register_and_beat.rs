@@ -109,7 +109,7 @@ impl Writes {
                 edit,
             } => {
                 let (row, checks) = (target.address(), self.context.write_checks());
-                let is_partial = !matches!(edit, OverrideEdit::Replace(_));
+                let is_partial = !matches!(edit, OverrideEdit::Replace { .. });
                 let done = registry.edit_override(&service, row, edit, checks, received_at, turn);
                 if is_partial && matches!(done, Err(Unwritten::NoService | Unwritten::NoRow)) {
                     // A partial change of a missing row fails with the same error as a read of the row, as recorded of

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rollcall_core::registry::{Override, OverrideEdit};
+use rollcall_core::registry::OverrideEdit;
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_node::request::RowTarget;
 use rollcall_node::rights::Scope;
@@ -566,11 +566,11 @@ mod slow {
                     alone.write(HttpWrite::Update {
                         service: service.clone(),
                         target: target(&instance),
-                        edit: OverrideEdit::Replace(Override {
+                        edit: OverrideEdit::Replace {
                             weight: 2.0,
                             enabled: true,
                             metadata: instance.metadata.clone(),
-                        }),
+                        },
                     });
                     alone.deregister(service, &instance);
                 }

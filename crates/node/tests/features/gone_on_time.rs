@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::trio::{ADDRESSES, STEP, Trio};
-use rollcall_core::registry::{Override, OverrideEdit};
+use rollcall_core::registry::OverrideEdit;
 use rollcall_core::{Instance, Metadata, Millis, Now, ServiceKey};
 use rollcall_node::{Action, Actions, ConnectionId, CorrelationId, HttpWrite, RowTarget};
 
@@ -331,11 +331,11 @@ fn the_deregistration_of_an_orphan_ends_its_override_and_needs_no_cluster() {
     };
     register(&mut trio, 0);
     let owner = trio.owner(&service());
-    let edit = OverrideEdit::Replace(Override {
+    let edit = OverrideEdit::Replace {
         weight: 5.0,
         enabled: true,
         metadata: Metadata::default(),
-    });
+    };
     trio.with(owner, |node, turn| {
         let (service, target) = (service(), target(1));
         node.writes.take(

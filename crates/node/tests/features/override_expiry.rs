@@ -49,8 +49,8 @@ impl Drained {
 
     fn disable(&mut self) {
         let disabled = Override {
-            weight: 1.0,
-            enabled: false,
+            weight: Some(1.0),
+            enabled: Some(false),
             metadata: Default::default(),
         };
         self.trio.with(0, |node, turn| {

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use proptest::prelude::*;
 use proptest::test_runner::FileFailurePersistence;
 use rollcall_core::registry::HostEncoder;
+use rollcall_core::registry::OverrideEdit;
 use rollcall_core::registry::ServiceSettings;
-use rollcall_core::registry::{Override, OverrideEdit};
 use rollcall_core::{ClusterFilter, Instance, Metadata, Millis, Now, Selection, ServiceKey};
 use rollcall_node::request::RowTarget;
 use rollcall_node::{Action, Actions, CorrelationId, HttpWrite, Node, NodeConfig, NodeError, WriteDone};
@@ -254,11 +254,11 @@ fn carry_out(node: &Node, step: &Step) -> bool {
         Step::Override(row) => HttpWrite::Update {
             service: service(),
             target: target(row),
-            edit: OverrideEdit::Replace(Override {
+            edit: OverrideEdit::Replace {
                 weight: row.weight,
                 enabled: row.enabled,
                 metadata: metadata(row),
-            }),
+            },
         },
         Step::Deregister(row) => HttpWrite::Deregister {
             service: service(),

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use parking_lot::{Condvar, Mutex};
 use redb::Database;
-use rollcall_core::registry::{IndexedTombstone, Registry, RowOp, TombstoneExpiry};
+use rollcall_core::registry::{IndexedTombstone, Registry, RowOp, TombstoneExpiry, VersionedValue};
 use rollcall_core::{Count, Millis, Now};
 use rollcall_os::files::{FileId, absolute, make_private_directory, sync_directory_of};
 use rollcall_platform::metrics::Sources;
@@ -21,7 +21,9 @@ use tokio::time::{sleep, timeout};
 use tracing::{error, info};
 
 use super::operator_data_error::{AccessError, OperatorDataError};
-use super::operator_table::{Batch, encoded, load, open_existing, replace, without_panic, write};
+use super::operator_table::{
+    Batch, encoded, load, open_existing, replace, without_panic, write, write_filled,
+};
 use super::tenure::Tenure;
 use super::tombstone_purge::Purge;
 
@@ -42,6 +44,8 @@ struct Waiting {
     n_tried: u64,
     n_stored: u64,
     is_closed: bool,
+    /// For the last write: the overrides with an unset part, and the same filled.
+    both_forms: Option<(Batch, Batch)>,
     /// The batch stays in memory, because the node has not loaded the file's rows, and would overwrite newer ones.
     is_paused: bool,
     /// Where the file goes before the next write.
@@ -213,6 +217,24 @@ impl OperatorDataFile {
         self.shared.is_wanted.notify_one();
     }
 
+    /// Takes the last changes of a node that ends, so that the previous release can open the file after [`OperatorDataFile::close`].
+    pub fn keep_last(&self, registry: &Registry) {
+        self.keep(&registry.take_durable());
+        let (mut partial, mut filled) = (Batch::new(), Batch::new());
+        for (service, over) in registry.partial_overrides() {
+            let op = |value| RowOp::Versioned {
+                service: service.clone(),
+                row: over.row.clone(),
+                stamp: over.stamp,
+                value: VersionedValue::Override(value),
+            };
+            partial.extend(encoded(&[op(over.value.clone())]));
+            filled.extend(encoded(&[op(over.filled().into())]));
+        }
+        let mut waiting = self.shared.waiting.lock();
+        waiting.both_forms = (!partial.is_empty() && !waiting.is_paused).then_some((partial, filled));
+    }
+
     /// Brackets the tick, which brings changes from the registry to [`OperatorDataFile::keep`].
     pub(crate) fn set_taking(&self, is_taking: bool) {
         self.shared.is_taking.store(is_taking, Ordering::SeqCst);
@@ -374,6 +396,7 @@ fn write_loop(
         };
         let tenure = waiting.tenure.filter(|_| waiting.tenure != waiting.stored_tenure);
         let (aside, purge) = (waiting.aside.clone(), waiting.purge.take().filter(|_| !is_last));
+        let both_forms = is_last.then(|| waiting.both_forms.take()).flatten();
         drop(waiting);
         n_writes += 1;
         shared.under_way.store(n_writes, Ordering::Relaxed);
@@ -391,6 +414,9 @@ fn write_loop(
                 closed => closed.insert(reopen(path)?),
             };
             write(open, &[], &batch, tenure).map_err(failed)?;
+            if let Some((partial, filled)) = both_forms {
+                write_filled(open, &partial, &filled).map_err(failed)?;
+            }
             shared.waiting.lock().n_stored = n_kept;
             let rest = purge
                 .map_or(Ok(None), |purge| {

@@ -25,6 +25,9 @@ use super::tenure::Tenure;
 
 /// The table: from the key of a row or record to a checksum and the bytes of the newest version.
 pub(super) const OPERATOR: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("operator");
+/// After an orderly end, the overrides with an unset part. [`OPERATOR`] then has them filled, so that the previous release opens the
+/// file. A row counts only while that table has the same version.
+const PARTIAL_OVERRIDES: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("partial overrides");
 /// Size of the checksum of a record, in bytes.
 const CHECKSUM: usize = 8;
 /// One row: the start and the end of the [`Tenure`]. Releases before 0.5.0 ignore this table.
@@ -219,13 +222,27 @@ fn read(database: &Database, expiry: TombstoneExpiry, modified: Millis) -> Resul
         Err(redb::TableError::TableDoesNotExist(_)) => return Ok(contents),
         Err(error) => return Err(error.into()),
     };
+    let partial = match transaction.open_table(PARTIAL_OVERRIDES) {
+        Err(redb::TableError::TableDoesNotExist(_)) => None,
+        table => Some(table?),
+    };
     let mut since = modified;
     for entry in table.iter()? {
         let (key, value) = entry?;
-        let op = unsealed(key.value(), value.value()).map_err(|error| AccessError::Record {
-            kind: kind_of(key.value()),
-            error,
-        })?;
+        let decoded = |value: &[u8]| {
+            unsealed(key.value(), value).map_err(|error| AccessError::Record {
+                kind: kind_of(key.value()),
+                error,
+            })
+        };
+        let mut op = decoded(value.value())?;
+        if let Some(partial) = &partial
+            && let Some(original) = partial.get(key.value())?
+            && let original = decoded(original.value())?
+            && original.version() == op.version()
+        {
+            op = original;
+        }
         since = op.version().map_or(since, |stamp| since.min(stamp.millis()));
         if value.value().get(CHECKSUM..).is_some_and(is_outdated) {
             contents.outdated.push(key.value().to_vec());
@@ -291,6 +308,20 @@ pub(super) fn write(
     }
     transaction.commit()?;
     Ok(())
+}
+
+/// Writes overrides in both forms, in one transaction.
+pub(super) fn write_filled(database: &Database, partial: &Batch, filled: &Batch) -> Result<(), redb::Error> {
+    let mut transaction = database.begin_write()?;
+    transaction.set_two_phase_commit(true);
+    transaction.delete_table(PARTIAL_OVERRIDES)?;
+    for (table, batch) in [(PARTIAL_OVERRIDES, partial), (OPERATOR, filled)] {
+        let mut table = transaction.open_table(table)?;
+        for (key, bytes) in batch {
+            table.insert(key.as_slice(), sealed(key, bytes).as_slice())?;
+        }
+    }
+    Ok(transaction.commit()?)
 }
 
 /// Keys and bytes of the operations that are operator data.

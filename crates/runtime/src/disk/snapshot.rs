@@ -162,6 +162,7 @@ impl DiskSnapshot {
         let (begun, _) = files.read(|_| {})?;
         let now = exec.now();
         if !exec.node().disk_snapshots.open(begun, now) {
+            files.read(|part| exec.node().lists.expect_providers(part.services_with_instances()))?;
             return Err(DiskSnapshotError::Old(now.wall.since(begun.wall).0));
         }
         let (_, n_parts) = files.read(|part| {

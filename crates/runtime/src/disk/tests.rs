@@ -118,8 +118,8 @@ fn operator_data() -> Vec<RowOp> {
         service,
         stamp: stamp(100),
         value: VersionedValue::Override(Arc::new(Override {
-            weight: 2.0,
-            enabled: false,
+            weight: Some(2.0),
+            enabled: Some(false),
             metadata: pairs,
         })),
     });

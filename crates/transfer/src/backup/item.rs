@@ -313,8 +313,10 @@ pub struct OverrideItem {
     ip: SmolStr,
     port: u16,
     cluster: SmolStr,
-    weight: f64,
-    enabled: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    weight: Option<f64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    enabled: Option<bool>,
     #[serde(with = "pairs")]
     metadata: Metadata,
 }
@@ -322,7 +324,7 @@ pub struct OverrideItem {
 impl OverrideItem {
     fn known(self) -> Result<Known, AboveLimit> {
         let value = Override {
-            weight: limits::bounded_weight(self.weight),
+            weight: self.weight.map(limits::bounded_weight),
             enabled: self.enabled,
             metadata: self.metadata,
         };

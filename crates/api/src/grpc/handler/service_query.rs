@@ -1,5 +1,6 @@
 //! `ServiceQueryRequest`: the current list of a service.
 
+use rollcall_core::registry::ReadOver;
 use rollcall_core::{ClusterFilter, limits};
 use rollcall_node::{Subject, Verb};
 use rollcall_wire::document::Document;
@@ -62,7 +63,7 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
         let lists = &context.exec.node().lists;
         let answer = names
             .service()
-            .map(|service| lists.serve(&service, now))
+            .map(|service| lists.serve_query(&service, ReadOver::Grpc, context.sender.from, now))
             .transpose()?;
         let mut out = Document::default();
         out.reserve(

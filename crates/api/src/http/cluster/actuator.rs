@@ -1,5 +1,6 @@
 //! `/actuator`: all metrics in the format that the caller accepts, and the health of the process.
 
+use rollcall_app::naming::service_metrics;
 use rollcall_node::Subject;
 
 use crate::http::app::HttpApp;
@@ -19,7 +20,14 @@ async fn prometheus(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     let census = app.application().scans().run(|node| node.reports.census()).await;
     let (exec, load) = (app.exec(), app.application().machine().load());
     let mut metrics = nacos_metrics::scrape(exec, &census, load, exec.now());
-    if !params.sender().scope.shows(Subject::Cluster) {
+    if params.sender().scope.shows(Subject::Cluster) {
+        metrics.extend(
+            app.application()
+                .scans()
+                .run(service_metrics::usable_instances)
+                .await,
+        );
+    } else {
         metrics.remove_labelled("service");
         metrics.remove_labelled("config");
     }

@@ -3,17 +3,17 @@
 use rollcall_api_types::naming::{
     AddInstance, BorrowedInstance, ChangeInstances, ClientInfo, CreateService, DeregisterInstance,
     DismissProblem, EndOverride, GetGraph, GetInstance, GetOverview, GetService, GetServiceFilters, Graph,
-    InstanceInfo, ListBorrowedInstances, ListClients, ListInstances, ListOverrides, ListServices,
-    ListSubscribers, OverrideInfo, Overview, RemoveService, Search, SearchResult, ServiceDetail,
-    ServiceFilters, ServiceSelector, ServiceSummary, SetGuard, SetHealthCheck, SubscriberInfo,
-    TouchedInstances, UpdateService, Written,
+    InstanceInfo, ListBorrowedInstances, ListClients, ListInstances, ListLastReads, ListOverrides,
+    ListServices, ListSubscribers, OverrideInfo, Overview, RemoveService, Search, SearchResult,
+    ServiceDetail, ServiceFilters, ServiceReads, ServiceSelector, ServiceSummary, SetGuard, SetHealthCheck,
+    SubscriberInfo, TouchedInstances, UpdateService, Written,
 };
 use rollcall_api_types::{Conditional, Name, Page};
 use rollcall_app::application::Application;
 use rollcall_app::naming::conditions::NamingConditions;
 use rollcall_app::naming::{
-    borrowed, clients, dismissal, graph, instance_changes, instances, override_changes, overrides, rights,
-    search, service_changes, services, subscribers,
+    borrowed, clients, dismissal, graph, instance_changes, instances, last_reads, override_changes,
+    overrides, rights, search, service_changes, services, subscribers,
 };
 use rollcall_app::request::NamingError;
 use rollcall_app::request::Sender;
@@ -38,6 +38,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<Search, _>(Read, |q| anything_in(q.namespace.as_deref()), find),
         row::<ListClients, _>(Read, |q| anything_in(q.namespace.as_deref()), list_clients),
         row::<ListSubscribers, _>(Read, |q| selected(&q.services), list_subscribers),
+        row::<ListLastReads, _>(Read, selected, list_last_reads),
         row::<GetGraph, _>(Read, |q| Subject::Services(q.namespace.as_deref()), get_graph),
         row::<ListServices, _>(Read, |q| selected(&q.services), list_services),
         row::<GetServiceFilters, _>(Read, |q| Subject::Services(Some(&q.namespace)), service_filters),
@@ -130,6 +131,10 @@ async fn list_subscribers(request: Request<ListSubscribers>) -> Result<Page<Subs
     Ok(subscribers::list(request.app.application(), &request.sender, &request.query).await?)
 }
 
+async fn list_last_reads(request: Request<ListLastReads>) -> Result<Page<ServiceReads>, Failure> {
+    Ok(last_reads::list(request.app.application(), &request.sender, &request.query).await?)
+}
+
 async fn get_graph(request: Request<GetGraph>) -> Result<Graph, Failure> {
     Ok(graph::get(request.app.application(), &request.sender, &request.query).await?)
 }
@@ -191,10 +196,14 @@ async fn list_borrowed(request: Request<ListBorrowedInstances>) -> Result<Page<B
 async fn change_instances(request: Request<ChangeInstances>) -> Result<TouchedInstances, Failure> {
     let (app, sender, notes) = (request.app.application(), &request.sender, &request.notes);
     note_scalars(notes, &request.body);
-    let _held = NamingConditions { app, sender }
+    let held = NamingConditions { app, sender }
         .instances(&request.body.instances)
         .await?;
-    let done = instance_changes::change(app, sender, &request.query, &request.body).await?;
+    let mut done = instance_changes::change(app, sender, &request.query, &request.body).await?;
+    drop(held);
+    if !request.body.dry_run {
+        done.missing = instance_changes::unconfirmed(app).await;
+    }
     notes.parameter("touched", done.touched);
     for (number, key) in (1..=NOTED_INSTANCES).zip(&done.instances) {
         let instance = format!("{} {}:{} {}", key.service, key.ip, key.port, key.cluster);

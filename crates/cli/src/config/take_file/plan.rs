@@ -12,13 +12,14 @@ use tempfile::TempPath;
 
 use crate::config::arguments::TakeOver;
 use crate::config::change_set::named;
-use crate::config::conflict_markers::{has_terminal, keeping, left_marker, marked, new_draft, open_editor};
+use crate::config::conflict_markers::{keeping, left_marker, marked, new_draft, open_editor};
 use crate::config::keys;
 use crate::config::publish::saved_content;
 use crate::error::CommandError;
 use crate::invocation::api_name;
 use crate::naming::selection::short_name;
 use crate::output::{Output, counted, note};
+use crate::terminal::has_terminal;
 
 /// A configuration that changes.
 pub(super) struct Planned<'a> {

@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use rollcall_app::naming::registrations;
 use rollcall_core::model::service_key::{DEFAULT_CLUSTER, DEFAULT_NAMESPACE};
-use rollcall_core::registry::{Override, OverrideEdit};
+use rollcall_core::registry::{OverrideEdit, ReadOver};
 use rollcall_core::{ClusterFilter, Instance, ServiceKey, limits};
 use rollcall_node::error::NodeError;
 use rollcall_node::request::{HttpWrite, RowTarget};
@@ -174,11 +174,11 @@ async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let Described {
         service, instance, ..
     } = described;
-    let edit = OverrideEdit::Replace(Override {
+    let edit = OverrideEdit::Replace {
         weight: instance.weight,
         enabled: instance.enabled,
         metadata: instance.metadata,
-    });
+    };
     edit_override(app, params, service, target, edit).await?;
     Ok(Reply::done(params.api()))
 }
@@ -275,7 +275,8 @@ pub(crate) fn list(
             .is_some_and(|text| text.eq_ignore_ascii_case("true")),
         Api::V2 | Api::V3 => params.choice("healthyOnly", false)?,
     };
-    let answer = app.exec().node().lists.serve(service, params.sender().admitted)?;
+    let (lists, sender) = (&app.exec().node().lists, params.sender());
+    let answer = lists.serve_query(service, ReadOver::Http, sender.from, sender.admitted)?;
     if let Some((caller, (ip, port))) = params.caller().zip(udp_address) {
         udp_poll::polled(app.exec(), caller, params, ip, port, &answer.view, clusters);
     }

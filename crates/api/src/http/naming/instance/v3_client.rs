@@ -1,6 +1,7 @@
 //! `/v3/client/ns/instance`: registrations, beats and lists of clients that use HTTP v3.
 
 use rollcall_core::Selection;
+use rollcall_core::registry::ReadOver;
 use rollcall_wire::service_info;
 
 use crate::http::app::HttpApp;
@@ -38,7 +39,10 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = params.check_list(app.settings().metadata_limit)?;
     let healthy_only = params.choice("healthyOnly", false)?;
     let service = checked.require_service()?;
-    let view = app.exec().node().lists.serve(service, app.exec().now())?.view;
+    let (lists, sender) = (&app.exec().node().lists, params.sender());
+    let view = lists
+        .serve_query(service, ReadOver::Http, sender.from, sender.admitted)?
+        .view;
     let clusters = instance::clusters(app, params, "clusterName")?;
     let selection = Selection {
         clusters: Some(&clusters),
