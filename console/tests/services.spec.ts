@@ -264,6 +264,7 @@ test('after a write without an answer, the page reads again and tells the outcom
   user.expectLostConnections();
   let reachesNode = false;
   await page.route('**/rollcall/v1/instances', async (route) => {
+    if (route.request().postDataJSON()?.dryRun) return route.continue();
     if (reachesNode) await route.fetch();
     await route.abort('connectionreset');
   });

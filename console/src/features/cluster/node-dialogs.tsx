@@ -85,16 +85,15 @@ export function DrainDialog({ node, onClose }: Props) {
   const [ends] = useState(node.drained);
   const query = { node: node.address };
   const label = ends ? t.endDrain : t.drain;
-  const request = ends ? call('DELETE', 'node/drain', { query }) : call('PUT', 'node/drain', { query });
-  return (
-    <ActionDialog<unknown>
-      title={`${label} · ${node.address}`}
-      confirm={label}
-      calls={[request]}
-      done={t.done}
-      onClose={onClose}
-    >
-      <p>{ends ? t.endDrainHint : t.drainHint}</p>
+  const onMoved = useMoved(onClose);
+  const frame = { title: `${label} · ${node.address}`, confirm: label, onClose };
+  return ends ? (
+    <ActionDialog {...frame} calls={[call('DELETE', 'node/drain', { query })]} done={t.done}>
+      <p>{t.endDrainHint}</p>
+    </ActionDialog>
+  ) : (
+    <ActionDialog {...frame} calls={[call('PUT', 'node/drain', { query })]} onDone={onMoved}>
+      <p>{t.drainHint}</p>
     </ActionDialog>
   );
 }

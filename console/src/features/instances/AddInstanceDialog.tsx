@@ -13,14 +13,22 @@ import { nameOf } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
 import { MetadataField } from '@/ui/metadata';
 import { ifMatchOf, useShown } from '@/ui/shown';
+import { Banner } from '@/ui/states';
 import type { Instance } from './instance';
 import { instanceMessages } from './messages';
 
-export function AddInstanceDialog({ service, onClose }: { service: Schema['Name']; onClose: () => void }) {
+interface Props {
+  service: Schema['Name'];
+  /** The instance to edit. */
+  instance?: Instance;
+  onClose: () => void;
+}
+
+export function AddInstanceDialog({ service, instance: edited, onClose }: Props) {
   const t = useMessages(instanceMessages);
   const common = useMessages(commonMessages);
-  const [ip, setIp] = useState('');
-  const [port, setPort] = useState('');
+  const [ip, setIp] = useState(edited?.ip ?? '');
+  const [port, setPort] = useState(String(edited?.port ?? ''));
   const address = { ip: ip.trim(), port: Number(port) };
   const typed = `${address.ip} ${address.port}`;
   const read = async () => {
@@ -28,7 +36,7 @@ export function AddInstanceDialog({ service, onClose }: { service: Schema['Name'
     return all.find(({ persistent }) => persistent) ?? all[0] ?? null;
   };
   const [found, shown] = useShown<{ typed: string; instance: Instance | null }>(
-    { typed, instance: null },
+    { typed, instance: edited ?? null },
     {
       read: async () => ({ typed, instance: await read() }),
       facts: ({ instance }) => [
@@ -61,13 +69,13 @@ export function AddInstanceDialog({ service, onClose }: { service: Schema['Name'
     };
   return (
     <ActionDialog
-      title={t.add}
+      title={edited ? common.edit : t.add}
       namespace={service.namespace}
       confirm={present ? common.save : t.add}
       calls={body ? [call('POST', 'instance', { query: { ...nameOf(service), ...ifMatchOf(present) }, body })] : []}
       verify={async () => (await read())?.etag !== present?.etag}
       shown={{ ...shown, question: found.typed === typed && shown.question }}
-      done={t.added}
+      done={edited ? t.changed(1) : t.added}
       onClose={onClose}
     >
       <p className="muted">{t.addHint}</p>
@@ -78,6 +86,9 @@ export function AddInstanceDialog({ service, onClose }: { service: Schema['Name'
         <TextField label={t.weight} type="number" min={0} max={10_000} step="any" {...bind('weight')} />
       </div>
       <MetadataField {...bind('pairs')} />
+      {present && present.effective.weight !== present.registered.weight && (
+        <Banner tone="warning">{t.weightIsOverridden(present.effective.weight)}</Banner>
+      )}
     </ActionDialog>
   );
 }

@@ -13,8 +13,8 @@ import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf } from '@/ui/shown';
 import { toast } from '@/ui/toast';
 import { type Instance, keyOf } from './instance';
-import { LastInstances } from './LastInstances';
 import { instanceMessages } from './messages';
+import { Kept, Remaining, useEffectOf } from './Remaining';
 import { namespacesOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
 import { type Change, useChangeForm } from './use-change-form';
 
@@ -45,14 +45,17 @@ function shows({ state, effective, overrides }: Instance, { action, weight, meta
 export function ChangeDialog({ change, onDone, onClose, ...props }: Props) {
   const [instances, shown] = useShownInstances(props.instances);
   const t = useMessages(instanceMessages);
-  const [isDone, setIsDone] = useState(false);
-  const { body, fields } = useChangeForm(change, instances);
+  const [result, setResult] = useState<string>();
+  const [insists, setInsists] = useState(false);
+  const { body, fields, showsEnd } = useChangeForm(change, instances);
+  const effect = useEffectOf(instances, change === 'metadata' ? undefined : body);
+  const kept = showsEnd ? [] : (effect.data?.kept ?? []);
   const [service, ...others] = servicesOf(instances);
   const only = others.length === 0 ? service && nameOf(service) : undefined;
   const hides = change === 'disable' || change === 'quarantine';
   const what = instances.length === 1 && service ? hostAndPort(service) : t.instances(instances.length);
   const frame = { title: <SafeText>{t.titles[change](what)}</SafeText>, namespace: namespacesOf(instances), onClose };
-  if (isDone && only) {
+  if (result && only) {
     return (
       <Dialog
         {...frame}
@@ -62,31 +65,39 @@ export function ChangeDialog({ change, onDone, onClose, ...props }: Props) {
           </Button>
         }
       >
-        <p>{t.changed(instances.length)}</p>
+        <p>{result}</p>
         <Delivery service={only} />
       </Dialog>
     );
   }
   const named = instances.map((instance) => ({ ...keyOf(instance), ...ifMatchOf(instance) }));
-  const finish = () => {
+  const shorten = (hides && (showsEnd || insists)) || undefined;
+  // The user must have seen whether an instance remains.
+  const isUnchecked = effect.pending && (hides ? !effect.data : body?.weight === 0);
+  const finish = ([touched]: Schema['TouchedInstances'][]) => {
+    const nKept = touched?.kept?.length ?? 0;
+    const text = [nKept < instances.length && t.changed(instances.length - nKept), nKept > 0 && t.keptLonger(nKept)]
+      .filter(Boolean)
+      .join(' ');
     onDone?.();
-    if (only) return setIsDone(true);
-    toast(t.changed(instances.length));
+    if (only) return setResult(text);
+    toast(text);
     onClose();
   };
   return (
     <ActionDialog
       {...frame}
       confirm={hides || change === 'enable' ? t.actions[change] : t.save}
-      calls={body ? [call('PATCH', 'instances', { body: { ...body, instances: named } })] : []}
+      calls={body && !isUnchecked ? [call('PATCH', 'instances', { body: { ...body, shorten, instances: named } })] : []}
       shown={shown}
       verify={async () => body !== undefined && (await readAgain(instances)).every((instance) => shows(instance, body))}
       onDone={finish}
     >
       <Targets instances={instances} />
       <p className="muted">{t.effects[change]}</p>
-      {(hides || body?.weight === 0) && <LastInstances instances={instances} />}
+      <Remaining effect={effect} />
       {fields}
+      {kept.length > 0 && <Kept kept={kept} shortens={insists} onChange={setInsists} />}
     </ActionDialog>
   );
 }

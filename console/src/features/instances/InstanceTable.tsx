@@ -156,14 +156,10 @@ function useColumns(
     },
     {
       header: t.since,
-      sortBy: (row) => row.since,
+      sortBy: (row) => (row.sinceIsUnknown ? '' : row.since),
       width: 100,
       secondary: true,
-      cell: (row) => (
-        <span className="muted">
-          <Time value={row.since} />
-        </span>
-      ),
+      cell: (row) => <span className="muted">{row.sinceIsUnknown ? common.unknown : <Time value={row.since} />}</span>,
     },
     ofOneService && {
       header: t.weight,

@@ -11,8 +11,8 @@ import { SafeText } from '@/ui/SafeText';
 import { ifMatchOf } from '@/ui/shown';
 import { Banner } from '@/ui/states';
 import { type Instance, keyOf } from './instance';
-import { LastInstances } from './LastInstances';
 import { instanceMessages } from './messages';
+import { Remaining, useEffectOf } from './Remaining';
 import { namespacesOf, readAgain, servicesOf, Targets, useShownInstances } from './targets';
 
 /** Each table asks all members. */
@@ -34,6 +34,7 @@ export function RemoveDialog({ onDone, onClose, ...props }: Props) {
   );
   const isMirrored = instances.some(({ mirrored, persistent }) => mirrored && !persistent);
   const obstacle = isConnected ? t.connected : isMirrored && t.keptByNacos;
+  const effect = useEffectOf(instances, obstacle ? undefined : { action: 'disable' });
   return (
     <ActionDialog
       danger
@@ -63,7 +64,7 @@ export function RemoveDialog({ onDone, onClose, ...props }: Props) {
     >
       <Targets instances={instances} />
       {obstacle ? <Banner tone="warning">{obstacle}</Banner> : <p className="muted">{t.removeHint}</p>}
-      {!obstacle && <LastInstances instances={instances} />}
+      <Remaining effect={effect} />
       {servicesOf(instances)
         .slice(0, MOST_SERVICES_SHOWN)
         .map((service) => (

@@ -1,25 +1,32 @@
 // The buttons for one or many instances, and the dialogs that they open.
-import { Ban, CirclePause, CirclePlay, Scale, Tags, Trash2 } from 'lucide-react';
+import { Ban, CirclePause, CirclePlay, Pencil, Scale, Tags, Trash2 } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { useMessages } from '@/i18n/messages';
 import { useNeeds } from '@/session/session';
 import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
+import { AddInstanceDialog } from './AddInstanceDialog';
 import { ChangeDialog } from './ChangeDialog';
 import type { Instance } from './instance';
 import { instanceMessages } from './messages';
 import { RemoveDialog } from './RemoveDialog';
 import type { Change } from './use-change-form';
 
-type OpenDialog = (action: Change | 'remove', instances: Instance[]) => void;
+type Action = Change | 'edit' | 'remove';
+type OpenDialog = (action: Action, instances: Instance[]) => void;
 
 const ICONS = { enable: CirclePlay, disable: CirclePause, quarantine: Ban, weight: Scale, metadata: Tags };
 
 export function useInstanceDialog(onDone?: () => void): [ReactNode, OpenDialog] {
-  const [open, setOpen] = useState<{ action: Change | 'remove'; instances: Instance[] }>();
+  const [open, setOpen] = useState<{ action: Action; instances: Instance[] }>();
   const props = { instances: open?.instances ?? [], onDone, onClose: () => setOpen(undefined) };
-  const dialog =
-    open && (open.action === 'remove' ? <RemoveDialog {...props} /> : <ChangeDialog change={open.action} {...props} />);
+  const [first] = props.instances;
+  const dialogOf = (action: Action) => {
+    if (action === 'edit')
+      return first && <AddInstanceDialog service={first} instance={first} onClose={props.onClose} />;
+    return action === 'remove' ? <RemoveDialog {...props} /> : <ChangeDialog change={action} {...props} />;
+  };
+  const dialog = open && dialogOf(open.action);
   return [dialog, (action, instances) => setOpen({ action, instances })];
 }
 
@@ -43,6 +50,9 @@ export function ActionButtons({ instances, onAction }: { instances: Instance[]; 
       {instances.some(({ state }) => state !== 'quarantined') && button('quarantine', needs.operate())}
       {button('weight')}
       {button('metadata')}
+      {instances.length === 1 && instances.every(({ persistent, mirrored }) => persistent && !mirrored) && (
+        <Button icon={Pencil} label={common.edit} needs={write} onPress={() => onAction('edit', instances)} />
+      )}
       <Button icon={Trash2} label={common.remove} needs={write} onPress={() => onAction('remove', instances)} />
     </>
   );

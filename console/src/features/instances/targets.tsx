@@ -1,7 +1,7 @@
 // The instances that a dialog is about.
 
-import { call } from '@/api/client';
-import { fetchAll } from '@/api/paged-list';
+import { call, type QueryOf } from '@/api/client';
+import { fetchAll, MAX_ROWS } from '@/api/paged-list';
 import { useOverrideText } from '@/features/overrides/override';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort } from '@/text/address';
@@ -15,6 +15,8 @@ import { instanceMessages } from './messages';
 import './instances.css';
 
 const MOST_NAMED = 8;
+/** Services that are read at once. */
+const AT_A_TIME = 20;
 
 /** One instance of each service. */
 export function servicesOf(instances: Instance[]): Instance[] {
@@ -23,12 +25,38 @@ export function servicesOf(instances: Instance[]): Instance[] {
 
 export const namespacesOf = (instances: Instance[]): string[] => instances.map(({ namespace }) => namespace);
 
+/** All instances of some services of a namespace, and perhaps more. For many services, its whole list takes fewer requests. */
+async function instancesOf(namespace: string, services: Instance[]): Promise<Instance[]> {
+  const read = (query: QueryOf<'instances'>) => fetchAll(call('GET', 'instances', { query }));
+  const whole = services.length > AT_A_TIME ? await read({ namespace }) : undefined;
+  if (whole && whole.length < MAX_ROWS) return whole;
+  const found: Instance[] = [];
+  for (let from = 0; from < services.length; from += AT_A_TIME)
+    found.push(
+      ...(
+        await Promise.all(
+          services
+            .slice(from, from + AT_A_TIME)
+            .map(nameOf)
+            .map(read),
+        )
+      ).flat(),
+    );
+  return found;
+}
+
 /** The instances as they are now. Those that are gone are left out. */
 export async function readAgain(instances: Instance[]): Promise<Instance[]> {
   const keys = new Set(instances.map(rowKeyOf));
   const found: Instance[] = [];
-  for (const service of servicesOf(instances))
-    found.push(...(await fetchAll(call('GET', 'instances', { query: nameOf(service) }))));
+  const services = servicesOf(instances);
+  for (const namespace of new Set(namespacesOf(services)))
+    found.push(
+      ...(await instancesOf(
+        namespace,
+        services.filter((service) => service.namespace === namespace),
+      )),
+    );
   return found.filter((instance) => keys.has(rowKeyOf(instance)));
 }
 

@@ -94,5 +94,7 @@ export function useChangeForm(change: Change, instances: Instance[]) {
       )}
     </>
   );
-  return { body: bodyOf(change, form), fields };
+  // The fields began with the one override that is replaced, so the user has seen its end.
+  const showsEnd = instances.length === 1 && replaced.length === 1;
+  return { body: bodyOf(change, form), fields, showsEnd };
 }

@@ -12,9 +12,11 @@ interface Props {
   isPartial: boolean;
   /** The counts are old, so they do not say that all is well. */
   isStale: boolean;
+  /** Services have lately lost instances, which the counts no longer have. */
+  hasLosses: boolean;
 }
 
-export function Counts({ counts, isPartial, isStale }: Props) {
+export function Counts({ counts, isPartial, isStale, hasLosses }: Props) {
   const t = useMessages(overviewMessages);
   const { instances, nodes, nodesUp } = counts;
   const tile = (name: keyof typeof t.counts, to: string, value: string, note?: ReactNode) => (
@@ -28,6 +30,8 @@ export function Counts({ counts, isPartial, isStale }: Props) {
   const health =
     instances.unhealthy > 0 ? (
       <StateBadge tone="bad">{t.notHealthy(instances.unhealthy)}</StateBadge>
+    ) : hasLosses ? (
+      <StateBadge tone="warning">{t.someLost}</StateBadge>
     ) : hidden > 0 ? (
       t.hidden(hidden)
     ) : (

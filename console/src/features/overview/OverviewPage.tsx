@@ -28,6 +28,8 @@ const POLL_MS = 5_000;
 /** Instances come and go all the time in a large cluster, and each overview asks all members. */
 const isRare = ({ subject }: Schema['Event']) => subject.type !== 'instance';
 
+const isLoss = ({ kind }: Schema['Problem']) => kind === 'mostInstancesLost' || kind === 'instancesKeepEnding';
+
 export function OverviewPage() {
   return useIsOnlyAuditor() ? <Navigate to="/administration" replace /> : <Overview />;
 }
@@ -51,9 +53,14 @@ function Overview() {
       <Notes notes={everywhere.data?.notes} />
       <Changes />
       <Loaded query={{ ...here, error: everywhere.error ? null : here.error }}>
-        {({ counts, series, missing }) => (
+        {({ counts, series, missing, notes }) => (
           <>
-            <Counts counts={counts} isPartial={missing.length > 0} isStale={isSilent || here.isError} />
+            <Counts
+              counts={counts}
+              isPartial={missing.length > 0}
+              isStale={isSilent || here.isError}
+              hasLosses={notes?.some(isLoss) ?? false}
+            />
             {isNew && <NoServiceYet />}
             {series && (
               <Suspense fallback={<Skeleton />}>

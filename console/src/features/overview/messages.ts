@@ -91,6 +91,10 @@ export const overviewMessages = defineMessages({
       nodeDrained: () => 'is drained, so it takes gRPC clients only while no other node does',
       nodeWithoutVote: () => 'has no vote in the store. A higher expected_members or longer member lists give it one',
       manyUnhealthy: (count: number) => `has ${plural(count, 'unhealthy instance')}, and at most as many healthy ones`,
+      mostInstancesLost: (count: number) =>
+        `has lost most of its instances, ${formatNumber(count)}, without deregistrations`,
+      instancesKeepEnding: (count: number) =>
+        `has instances that have ended ${plural(count, 'time')} without a deregistration`,
       interfaceUnregistered: () => 'has subscribers, but only its application registers. That is enough for Dubbo 3',
     },
     details: {
@@ -119,6 +123,7 @@ export const overviewMessages = defineMessages({
     notHealthy: (count: number) => `${formatNumber(count)} unhealthy`,
     hidden: (count: number) => `${formatNumber(count)} hidden`,
     allHealthy: 'all healthy',
+    someLost: 'some were lost',
     subscriptions: (count: number) => plural(count, 'subscription'),
     away: (count: number) => `${formatNumber(count)} away`,
     allUp: 'all up',
@@ -225,6 +230,8 @@ export const overviewMessages = defineMessages({
       nodeDrained: () => '已排空，仅在其他节点都不可用时才接受 gRPC 客户端',
       nodeWithoutVote: () => '在存储中没有投票权。调高 expected_members 或扩充成员列表后即可投票',
       manyUnhealthy: (count) => `有 ${formatNumber(count)} 个不健康实例，不少于健康实例数`,
+      mostInstancesLost: (count) => `未经注销失去了大部分实例，共 ${formatNumber(count)} 个`,
+      instancesKeepEnding: (count) => `的实例已 ${formatNumber(count)} 次未经注销而终止`,
       interfaceUnregistered: () => '有订阅者，但只有应用级注册。Dubbo 3 可以正常调用',
     },
     details: {
@@ -251,6 +258,7 @@ export const overviewMessages = defineMessages({
     notHealthy: (count) => `${formatNumber(count)} 个不健康`,
     hidden: (count) => `${formatNumber(count)} 个已隐藏`,
     allHealthy: '全部健康',
+    someLost: '部分实例已丢失',
     subscriptions: (count) => `${formatNumber(count)} 个订阅`,
     away: (count) => `${formatNumber(count)} 个不可用`,
     allUp: '全部正常',

@@ -5,6 +5,7 @@ import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { keyIn, useSetParams } from '@/app/url-state';
+import { LastReads } from '@/features/clients/LastReads';
 import { SubscriberTable, useSubscribers } from '@/features/clients/SubscriberTable';
 import { BorrowedInstances } from '@/features/fallbacks/BorrowedInstances';
 import { FallbackRule, Lending } from '@/features/fallbacks/rules';
@@ -105,6 +106,7 @@ function Service({ service }: { service: Name }) {
               {tab === 'timeline' && (
                 <Timeline ofService subject={service} live={live} params={{ ...search, text: undefined }} />
               )}
+              {tab === 'subscribers' && <LastReads service={service} />}
               {tab === 'subscribers' && <SubscriberTable list={subscribers} by="client" />}
               {tab === 'callers' && <Callers service={service} />}
               {tab === 'settings' && summary && <Loaded query={detail}>{(data) => <Settings service={data} />}</Loaded>}
