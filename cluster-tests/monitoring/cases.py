@@ -49,6 +49,8 @@ DROPPED = "rollcall_webhook_events_dropped_total"
 SITE_AGE = 'rollcall_site_age_seconds{site="west",namespace="prod"}'
 DAY = 86400
 
+USABLE = 'rollcall_service_usable_instances{namespace_id="public",group="G",name="pay"}'
+
 CASES = [
     Case("RollcallNoNodeServes", 1, nodes("up", "0x60", "0x60"), nodes("up", "0x60", "1x60")),
     Case("RollcallNoNodeServes", 1, nodes("rollcall_ready", "0x60", "0x60"), nodes("rollcall_ready", "0x60", "1x60")),
@@ -96,6 +98,7 @@ CASES = [
         nodes("rollcall_instances", "100 0x60", "100 71x60"),
     ),
     Case("RollcallInstancesVanish", 3, {"rollcall_instances": "20 0x60"}, {"rollcall_instances": "19 0x60"}),
+    Case("RollcallServiceLosesInstances", 3, {USABLE: "10 4x60"}, {USABLE: "10 5x60"}),
     flag("RollcallMassExpiry", 1, "rollcall_verdicts_held", 1),
     Case(
         "RollcallPushesSlow",

@@ -23,6 +23,8 @@ mod console_port;
 #[cfg(feature = "extended")]
 mod data_directory;
 mod disk_faults;
+#[cfg(feature = "full")]
+mod distant_members;
 mod distinct_addresses;
 mod drained_instances;
 mod empty_store;
@@ -63,6 +65,7 @@ mod restored_volumes;
 mod security;
 mod service_names;
 mod settings;
+mod single_address;
 #[cfg(feature = "extended")]
 mod slow_disks;
 mod store;

@@ -247,3 +247,27 @@ async fn a_late_snapshot_brings_back_nothing_that_was_deregistered_meanwhile() -
     cluster.eventually_listed(&service, &[staying.address()]).await;
     Ok(())
 }
+
+/// DE-17
+#[tokio::test]
+async fn after_a_long_outage_no_reader_gets_an_empty_list_before_the_providers_can_be_back() -> Result<()> {
+    let clock = cluster_tests::wall_clock::WallClock::prepare()?;
+    let builder = Cluster::builder(1).clock(0, &clock);
+    let cluster = builder.flag("--orphan-unreachable", "10m").start().await;
+    let (node, instance) = (cluster.node(0), Instance::at("10.20.0.1", 80));
+    let (service, provider) = (Service::new("orders"), node.client().await?);
+    provider.register(&service, &instance).await?;
+    node.terminate();
+    node.wait_exit(SOON * 6).await;
+    clock.set_ahead(11 * 60)?;
+    node.start();
+    node.ready().await;
+    node.http().list_reply(&service, &[]).await?.with_status(503)?;
+    node.http().list(&Service::new("other")).await?.expect(&NONE)?;
+
+    let provider = node.client().await?;
+    provider.register(&service, &instance).await?;
+    node.http().list(&service).await?.expect(&[instance.address()])?;
+    provider.deregister(&service, &instance).await?;
+    node.http().list(&service).await?.expect(&NONE)
+}

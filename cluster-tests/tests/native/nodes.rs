@@ -214,3 +214,34 @@ async fn clients_of_any_node_move_on_request() -> Result<()> {
     }
     Ok(())
 }
+
+/// CO-30
+#[tokio::test]
+async fn a_drain_names_a_client_that_knows_no_other_node_and_that_keeps_its_connection() -> Result<()> {
+    let cluster = Cluster::start(2).await;
+    let (first, second) = (cluster.node(0), cluster.node(1));
+    let shell = crate::cli::shell::Shell::new()?.with("ROLLCALL_NODE", &first.address());
+    let _staying = shell.register("orders 10.0.0.7:8080").await?;
+    let moving = SdkClient::start(vec![first.grpc_address(), second.grpc_address()], 0).await;
+    moving
+        .register(&Service::new("stock"), &Instance::at("10.0.0.8", 80))
+        .await?;
+    let printed = shell.run("rollcall drain --wait 0s").await?;
+    ensure!(printed.code == 0, "{printed:?}");
+    arrives(&moving, second).await;
+    // It has tried to move, and more often than it would within the overlap of two connections.
+    eventually("attempts to move", SOON * 3, || async {
+        ensure!(first.http().metric("rollcall_resets_acked_total").await? >= 3.0);
+        Ok(())
+    })
+    .await;
+    let printed = shell.run("rollcall drain --wait 1s").await?;
+    ensure!(
+        printed.code == 1 && printed.error.contains(" stays") && printed.error.contains("0 clients moved"),
+        "{printed:?}"
+    );
+    cluster
+        .eventually_listed(&Service::new("orders"), &["10.0.0.7:8080"])
+        .await;
+    Ok(())
+}

@@ -73,6 +73,7 @@ pub(super) const FEATURES: &[Feature] = &[
     ),
     feature!("webhooks", operators::webhooks),
     feature!("why", operators::why),
+    feature!("canary", operators::canary),
     feature!("review", operators::review),
     feature!("token of an application", access::application_token),
     feature!("auditor", access::auditor),

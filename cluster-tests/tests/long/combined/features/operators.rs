@@ -1,10 +1,11 @@
-//! What operators rely on: webhooks, `why`, a rule that asks for a review, and TLS between members.
+//! What operators rely on: webhooks, `why`, overrides, a rule that asks for a review, and TLS between members.
 
 use std::time::Instant;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cluster_tests::command_line::rollcall_with;
 use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::wait::try_eventually;
 use cluster_tests::{Instance, Service};
 use futures_util::future::join_all;
 use reqwest::Method;
@@ -103,6 +104,47 @@ pub(super) async fn why(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
     after(&timeline.repaired, secs(30)).await;
     for node in 0..N_MEMBERS {
         judge.check(&format!("node {node}"), explains(node).await);
+    }
+    Ok(())
+}
+
+/// A weight and a long quarantine from before the failure outlast it, and a shorter quarantine. The canary can still disable itself.
+pub(super) async fn canary(stage: &Stage, judge: &Judge<'_>) -> Result<()> {
+    let (timeline, service) = (&stage.timeline, &Service::new("canary"));
+    let client = stage.west.sdk_client(stage.bystander(), "127.9.1.1").await;
+    let [canary, broken] = [8080, 8081].map(|port| Instance::at("127.9.1.1", port));
+    client.batch(service, &[canary.clone(), broken.clone()]).await?;
+    stage.operate_in_failure("weight canary 127.9.1.1:8080 0.1").await;
+    stage
+        .operate_in_failure("quarantine canary 127.9.1.1:8081 --for 1d --reason long")
+        .await;
+    judge.is_set_up.set(true);
+    judge.is_busy.set(true);
+    after(&timeline.repaired, secs(45)).await;
+    stage
+        .operate_in_failure("quarantine canary 127.9.1.1:8081 --for 1s --reason short")
+        .await;
+    let stopping = Instance {
+        enabled: false,
+        ..canary
+    };
+    client.batch(service, &[stopping, broken]).await?;
+    for node in 0..N_MEMBERS {
+        let shown = try_eventually(secs(20), || async {
+            let items = &stage
+                .west
+                .http(node)
+                .get_json("/rollcall/v1/instances?name=canary")
+                .await?["items"];
+            let found = json!([
+                items[0]["state"],
+                items[0]["effective"]["weight"],
+                items[1]["overrides"][0]["reason"]
+            ]);
+            ensure!(found == json!(["disabled", 0.1, "long"]), "{items}");
+            Ok(())
+        });
+        judge.check(&format!("node {node}"), shown.await);
     }
     Ok(())
 }
