@@ -47,9 +47,11 @@ tokio::task_local! {
 impl Condition {
     /// Reads the state of a subject, and waits until all readers of the store have it.
     pub(crate) async fn read(node: Arc<RaftNode>, subject: Subject) -> Result<Condition, StoreError> {
-        let checksum = checksum_of(&node, subject.clone()).await?;
-        let feed = node.state.feed();
-        if timeout(WRITE_TIMEOUT, feed.taken(feed.applied())).await.is_err() {
+        let (checksum, position) = checksum_of(&node, subject.clone()).await?;
+        if timeout(WRITE_TIMEOUT, node.state.feed().taken(position))
+            .await
+            .is_err()
+        {
             return Err(node.no_leader());
         }
         Ok(Condition {
@@ -82,7 +84,7 @@ impl Condition {
     fn has_failed(self) -> BoxFuture<'static, bool> {
         Box::pin(async move {
             let present = checksum_of(&self.node, self.subject).await;
-            present.is_ok_and(|present| present != self.checksum)
+            present.is_ok_and(|(present, _)| present != self.checksum)
         })
     }
 
@@ -96,9 +98,15 @@ impl Condition {
     }
 }
 
-async fn checksum_of(node: &RaftNode, subject: Subject) -> Result<Option<u64>, StoreError> {
-    let reading = (node.state).read(move |rows| Tables::read_only(rows, |tables| subject.checksum(tables)));
-    (reading.await).map_err(|error| StoreError::Unreadable(error.to_string()))
+/// The checksum, and the number of entries in the rows that have it. Rows are visible before the feed has their entry.
+async fn checksum_of(node: &RaftNode, subject: Subject) -> Result<(Option<u64>, u64), StoreError> {
+    let unreadable = |error: &dyn fmt::Display| StoreError::Unreadable(error.to_string());
+    let contents = node.state.contents().await.map_err(|error| unreadable(&error))?;
+    let reading = contents.read(move |rows| Tables::read_only(rows, |tables| subject.checksum(tables)));
+    Ok((
+        reading.await.map_err(|error| unreadable(&error))?,
+        contents.position(),
+    ))
 }
 
 /// Writes a command, with the condition of this task if that is about its subject.
