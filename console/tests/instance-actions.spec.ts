@@ -37,6 +37,7 @@ test('CO-33: a persistent instance with added metadata can be edited @long', asy
   namespace,
 }) => {
   const query = { namespace, name: 'db', ip: '127.0.0.1' };
+  await cluster.api('POST', 'namespace', { query: { namespace }, body: {} });
   await cluster.api('POST', 'instance', { query: { namespace, name: 'db' }, body: { ip: query.ip, port: 1 } });
   await cluster.api('PATCH', 'instances', { query, body: { action: 'metadata', metadata: { zone: 'a' } } });
   await user.open({ path: '/service?name=db&instance=127.0.0.1:1@DEFAULT' });
@@ -85,8 +86,7 @@ test('DI-4: the subscribers of a service show its last read @long', async ({
   await (await connect()).register('legacy', { ip: '10.0.47.4', port: 80 });
   await user.open({ path: '/service?name=legacy&tab=subscribers' });
   await expect(page.getByText('Nobody has asked for this list since')).toBeVisible();
-  await page.request.get(
-    `/nacos/v1/ns/instance/list?serviceName=legacy&namespaceId=${namespace}&accessToken=${cluster.token}`,
-  );
+  const list = `/nacos/v1/ns/instance/list?serviceName=legacy&namespaceId=${namespace}&accessToken=${cluster.token}`;
+  await page.request.get(new URL(list, page.url()).href);
   await expect(page.getByText('Last read over HTTP')).toBeVisible({ timeout: 15_000 });
 });

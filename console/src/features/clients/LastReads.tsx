@@ -25,7 +25,9 @@ export function LastReads({ service }: { service: Schema['Name'] }) {
   return (
     <>
       <Facts facts={found.reads.map(fact)} />
-      <p className="muted">{(found.reads.length > 0 ? t.readsKnownSince : t.noReadSince)(formatTime(found.since))}</p>
+      <p className="muted">
+        {(found.reads.length > 0 ? t.readsKnownSince : t.noReadSince)(formatTime(found.since) ?? '')}
+      </p>
       <MissingNodes missing={data.missing} />
     </>
   );
