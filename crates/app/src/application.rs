@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::{Mutex, MutexGuard};
 use rollcall_api_types::Time;
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::fallbacks;
@@ -100,6 +101,7 @@ struct Features {
     peers: Option<Peers>,
     scans: Scans,
     condition_locks: ConditionLocks,
+    override_lock: Mutex<()>,
     machine: Machine,
     backups: WorkLimit,
     comparisons: WorkLimit,
@@ -150,6 +152,7 @@ impl Application {
             caller_counts: CallerCounts::start(sources),
             scans,
             condition_locks: ConditionLocks::default(),
+            override_lock: Mutex::default(),
             machine: Machine::new(),
             bridge: OnceLock::new(),
             backups: WorkLimit::new(1),
@@ -195,6 +198,11 @@ impl Application {
 
     pub(crate) fn condition_locks(&self) -> &ConditionLocks {
         &self.0.condition_locks
+    }
+
+    /// Held from the reading of an override to its change. Take it before each lock of the node.
+    pub(crate) fn override_lock(&self) -> MutexGuard<'_, ()> {
+        self.0.override_lock.lock()
     }
 
     pub(crate) fn key_gate(&self) -> &KeyGate {

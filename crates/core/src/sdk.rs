@@ -5,6 +5,11 @@
 /// Largest gRPC message that every SDK reads by default, in bytes.
 pub const MESSAGE_OF_ALL: usize = 4 << 20;
 
+/// True for a key of the metadata with which Dubbo registers: `dubbo` for an interface, and keys below it for an application.
+pub fn is_key_of_dubbo(key: &str) -> bool {
+    key.split('.').next() == Some("dubbo")
+}
+
 /// How a client is made to repeat requests that were refused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Redo {

@@ -163,6 +163,13 @@ impl PeerMessages {
         self.context.engine.log().head()
     }
 
+    /// True when this node has applied the writes of the member at an address, up to a position.
+    pub fn has_applied(&self, address: &str, position: u64) -> bool {
+        let engine = &self.context.engine;
+        let has = |member: &Member| member.address == address && engine.applied(member.id) >= position;
+        engine.members().iter().any(has)
+    }
+
     /// The members that have not confirmed the writes of this member up to a position.
     pub fn behind(&self, position: u64) -> Vec<Member> {
         let engine = &self.context.engine;

@@ -129,6 +129,41 @@ async fn an_action_counts_the_usable_instances_and_a_person_is_asked_before_the_
     Ok(())
 }
 
+#[tokio::test]
+async fn a_deregistration_says_what_remains_and_its_preview_is_not_audited() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let (shell, namespace) = Shell::in_own_namespace(cluster.node(0)).await?;
+    let api = Api::of(cluster.node(0));
+    for port in [1, 2] {
+        let (service, instance) = (
+            Service::new("s").namespace(&namespace),
+            Instance::at("10.47.6.1", port),
+        );
+        cluster
+            .node(0)
+            .http()
+            .register(&service, &instance.patient())
+            .await?
+            .ok()?;
+    }
+    let printed = shell.ok("rollcall deregister s 10.47.6.1:1").await?;
+    ensure!(printed.contains("has 1 usable instance"), "{printed}");
+    let last = "rollcall deregister s 10.47.6.1:2";
+    let asked = shell
+        .run(&format!(
+            "echo n | script --quiet --return --command '{last}' /dev/null"
+        ))
+        .await?;
+    ensure!(asked.code == 1 && asked.output.contains("[y/N]"), "{asked:?}");
+    let printed = shell.ok(last).await?;
+    ensure!(printed.contains("has no usable instance left"), "{printed}");
+    let entries = api.all(&format!("audit?text={namespace}")).await?;
+    let calls = lines(&entries.into(), &["/call"]);
+    let n_with = |method| calls.iter().filter(|call| call.starts_with(method)).count();
+    ensure!((n_with("DELETE"), n_with("PATCH")) == (2, 0), "{calls:?}");
+    Ok(())
+}
+
 /// DI-8, DI-10
 #[tokio::test]
 async fn a_version_is_switched_off_by_its_metadata_and_the_command_waits_for_the_subscribers() -> Result<()> {

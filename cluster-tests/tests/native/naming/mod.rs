@@ -17,4 +17,6 @@ mod previous_release;
 mod promises;
 mod rights;
 mod services;
+#[cfg(feature = "extended")]
+mod simultaneous_actions;
 mod tools;

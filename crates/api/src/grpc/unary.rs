@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use rollcall_app::application::Application;
-use rollcall_app::audit::{ChangeFailure, run_change};
+use rollcall_app::audit::{ChangeFailure, ChangeOutcome, run_change};
 use rollcall_app::audit::{Target, Verdict};
 use rollcall_app::callers::observation::Observation;
 use rollcall_app::callers::request_record::RequestRecord;
@@ -356,8 +356,10 @@ async fn handle_audited<'a>(request: impl Request<'a>, context: &Context<'_>, na
         reply.answer().await
     };
     run_change(context.app, entry, targets, handling, |answer, _| {
-        let failure = answer.as_ref().err()?;
-        Some(ChangeFailure {
+        let Err(failure) = answer else {
+            return ChangeOutcome::Done;
+        };
+        ChangeOutcome::Failed(ChangeFailure {
             denial: failure.denial,
             is_forbidden: failure.error_code == 403,
             status: failure.error_code.to_string(),

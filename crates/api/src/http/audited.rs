@@ -1,6 +1,6 @@
 //! Which HTTP requests stand in the audit log, and what their entries have.
 
-use rollcall_app::audit::{ChangeFailure, run_change};
+use rollcall_app::audit::{ChangeFailure, ChangeOutcome, run_change};
 use rollcall_app::audit::{Entry, Target, short};
 use rollcall_node::Verb;
 use serde_json::Value;
@@ -74,12 +74,14 @@ pub async fn serve(
     run_change(app.application(), entry, targets, work, |result, entry| {
         entry.changes.append(&mut noted.lock());
         match result {
-            Ok(reply) => failure_in(reply).map(|status| ChangeFailure {
-                denial: None,
-                is_forbidden: false,
-                status,
+            Ok(reply) => failure_in(reply).map_or(ChangeOutcome::Done, |status| {
+                ChangeOutcome::Failed(ChangeFailure {
+                    denial: None,
+                    is_forbidden: false,
+                    status,
+                })
             }),
-            Err(failure) => Some(ChangeFailure {
+            Err(failure) => ChangeOutcome::Failed(ChangeFailure {
                 denial: failure.denial,
                 is_forbidden: failure.status.as_u16() == 403,
                 status: failure.status.to_string(),

@@ -88,9 +88,19 @@ struct Noted {
     changes: Vec<Changed>,
     parameters: BTreeMap<String, String>,
     headers: HeaderMap,
+    is_dry_run: bool,
 }
 
 impl Notes {
+    /// Says that the call has changed nothing on purpose, and needs no entry in the audit log.
+    pub fn dry_run(&self) {
+        self.0.lock().is_dry_run = true;
+    }
+
+    pub(super) fn is_dry_run(&self) -> bool {
+        self.0.lock().is_dry_run
+    }
+
     /// Adds changes to the entry in the audit log. The state of the row's subject before and after is there already.
     pub fn changed(&self, changed: impl IntoIterator<Item = Changed>) {
         let changes = &mut self.0.lock().changes;

@@ -9,7 +9,7 @@ use http::{HeaderValue, Method, Response};
 use rollcall_api_types::configurations::AUTHOR;
 use rollcall_api_types::endpoint::PREFIX;
 use rollcall_api_types::{ApiError, Consistency, ErrorCode};
-use rollcall_app::audit::{ChangeFailure, run_change};
+use rollcall_app::audit::{ChangeFailure, ChangeOutcome, run_change};
 use rollcall_app::audit::{Target, Verdict, short};
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::request::Sender;
@@ -119,12 +119,15 @@ async fn serve(
         let targets = Target::of(subject, address, params.get("cluster"));
         run_change(app.application(), entry, targets, served, |result, entry| {
             notes.move_to(entry);
-            let failure = result.as_ref().err()?;
-            Some(ChangeFailure {
-                denial: failure.denial,
-                is_forbidden: failure.status().as_u16() == 403,
-                status: failure.status().to_string(),
-            })
+            match result {
+                Ok(_) if notes.is_dry_run() => ChangeOutcome::DryRun,
+                Ok(_) => ChangeOutcome::Done,
+                Err(failure) => ChangeOutcome::Failed(ChangeFailure {
+                    denial: failure.denial,
+                    is_forbidden: failure.status().as_u16() == 403,
+                    status: failure.status().to_string(),
+                }),
+            }
         })
         .await
     } else {

@@ -20,6 +20,16 @@ pub struct ChangeFailure {
     pub status: String,
 }
 
+/// What a call has done.
+pub enum ChangeOutcome {
+    /// It has made its change.
+    Done,
+    /// It has only said what it would change, so it gets no entry.
+    DryRun,
+    /// It has failed.
+    Failed(ChangeFailure),
+}
+
 tokio::task_local! {
     static HAS_FORBIDDEN_ITEM: Cell<bool>;
 }
@@ -30,13 +40,13 @@ pub(crate) fn note_forbidden_item() {
 }
 
 /// Waits for `work`, and writes `entry` with what has changed of the `targets`. `outcome` adds the notes of the handler to
-/// the entry, and returns its failure. The entry is written also when the caller goes away.
+/// the entry, and says what the call has done. The entry is written also when the caller goes away.
 pub async fn run_change<T, E: From<NodeError>>(
     app: &Application,
     entry: Entry,
     targets: Vec<Target>,
     work: impl Future<Output = Result<T, E>>,
-    outcome: impl FnOnce(&Result<T, E>, &mut Entry) -> Option<ChangeFailure>,
+    outcome: impl FnOnce(&Result<T, E>, &mut Entry) -> ChangeOutcome,
 ) -> Result<T, E> {
     let mut begun = app.audit().begin(entry);
     let (node, table) = (app.executor().node(), app.configurations().table());
@@ -50,7 +60,14 @@ pub async fn run_change<T, E: From<NodeError>>(
     {
         result = Err(error.into());
     }
-    let failed = outcome(&result, &mut begun.entry);
+    let failed = match outcome(&result, &mut begun.entry) {
+        ChangeOutcome::Done => None,
+        ChangeOutcome::Failed(failure) => Some(failure),
+        ChangeOutcome::DryRun => {
+            begun.discard();
+            return result;
+        }
+    };
     begun.entry.changes.extend(changed);
     let is_forbidden = work.take_value().is_some_and(Cell::into_inner)
         || failed.as_ref().is_some_and(|failed| failed.is_forbidden);

@@ -28,7 +28,7 @@ use tracing::warn;
 
 use self::files::{Files, Kind};
 
-pub use self::audited_change::{ChangeFailure, run_change};
+pub use self::audited_change::{ChangeFailure, ChangeOutcome, run_change};
 pub use self::search::EntryPosition;
 pub use self::state::Target;
 pub use rollcall_users::audit_entry::{Changed, Entry, Verdict, short};
@@ -110,6 +110,7 @@ impl Audit {
             audit: self,
             entry,
             written: None,
+            is_discarded: false,
         }
     }
 
@@ -217,9 +218,15 @@ pub struct Begun<'a> {
     /// The entry so far.
     pub entry: Entry,
     written: Option<oneshot::Sender<()>>,
+    is_discarded: bool,
 }
 
 impl Begun<'_> {
+    /// Writes no entry.
+    fn discard(mut self) {
+        self.is_discarded = true;
+    }
+
     /// Writes the entry, and waits until the operating system has it.
     pub async fn end(mut self, verdict: Verdict) {
         let (written, wait) = oneshot::channel();
@@ -233,6 +240,7 @@ impl Drop for Begun<'_> {
     fn drop(&mut self) {
         let entry = std::mem::take(&mut self.entry);
         match entry.verdict {
+            _ if self.is_discarded => {}
             Verdict::Refused => self.audit.note(entry, Verdict::Refused),
             _ => self.audit.send(Kind::Changes, entry, self.written.take()),
         }

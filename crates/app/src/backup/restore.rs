@@ -12,7 +12,6 @@ use rollcall_consensus::parts::{fallbacks, restores};
 use rollcall_core::Limits;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_node::NodeError;
-use rollcall_node::override_forms::OverrideForm;
 use rollcall_transfer::backup::item::{Item, Known};
 use rollcall_transfer::backup::origin::Moment;
 use rollcall_transfer::backup::restore_report::RestoreReport;
@@ -281,10 +280,9 @@ impl Restore<'_> {
             Known::Proposal(item) => restore_proposal(self.0, &item).await?,
             Known::Override(service, row, value) => {
                 exec.with_node(|node, turn| {
-                    let value = match node.override_forms.present() {
-                        OverrideForm::Partial => value,
-                        OverrideForm::Filled => node.registry().services().filled(&service, &row, value),
-                    };
+                    let details = node.registry().service(&service).and_then(|it| it.details(&row));
+                    let registered = details.as_ref().map(|details| &*details.shown.instance);
+                    let value = node.override_forms.present().of(value, registered);
                     node.registry().restore_override(&service, &row, value, turn);
                 });
             }

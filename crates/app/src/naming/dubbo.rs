@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use rollcall_api_types::naming::{Problem, ProblemKind};
+use rollcall_core::sdk::is_key_of_dubbo;
 use rollcall_core::{ConfigurationKey, Instance, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
@@ -21,12 +22,9 @@ const MAPPING_GROUP: &str = "mapping";
 /// Size of the largest such list that is read, in bytes.
 const MAX_MAPPING: u64 = 4_096;
 
-/// True for an instance of Dubbo: of an interface with the key `dubbo`, or of an application with keys below it.
+/// True for an instance of Dubbo.
 pub(crate) fn has_registered(instance: &Instance) -> bool {
-    instance
-        .metadata
-        .iter()
-        .any(|(key, _)| key.split('.').next() == Some("dubbo"))
+    instance.metadata.iter().any(|(key, _)| is_key_of_dubbo(key))
 }
 
 /// The names of which this one may be the older spelling.

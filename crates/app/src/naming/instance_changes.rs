@@ -1,64 +1,28 @@
 //! Changes one instance or many, registers persistent ones, and deregisters.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use rollcall_api_types::naming::{
-    InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance, OverrideInfo, OverrideTerm,
-    RemainingInstances, TouchedInstances,
+    InstanceChange, InstanceQuery, InstanceSelector, NewInstance, RemainingInstances, TouchedInstances,
 };
-use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, MissingMember, MissingReason, Name};
+use rollcall_api_types::{ApiError, ColdSort, ErrorCode, ErrorDetail, Name};
 use rollcall_core::registry::{Kind, Publisher};
 use rollcall_core::{Instance, ServiceKey, limits};
 use rollcall_node::{Node, NodeError};
-use rollcall_runtime::executor::Executor;
-use tokio::time::{Instant, sleep};
 
 use crate::application::Application;
+use crate::naming::confirmations::unconfirmed;
 use crate::naming::instance_action::Action;
-use crate::naming::instance_selection::{Row, Selection, TOUCHED_MAX};
+use crate::naming::instance_selection::{Row, Selection, TOUCHED_MAX, key_of};
 use crate::naming::notes::Intent;
-use crate::naming::override_changes::end_target;
-use crate::naming::overrides::Overrides;
 use crate::naming::persistent_instances;
 use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
-use crate::naming::target::Target;
-use crate::naming::{borrowed, instances, lending, rights};
+use crate::naming::{borrowed, instances, lending, override_writes, rights};
 use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
-
-/// Longest wait for the other members to confirm a change.
-const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(1);
-/// Time between two looks at their confirmations.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
-
-/// What a request does with one of its instances.
-struct Step<'a> {
-    row: &'a Row,
-    intent: Intent,
-    /// The overrides that the action would weaken.
-    outlasting: Vec<(Target, OverrideInfo)>,
-}
-
-impl<'a> Step<'a> {
-    fn of(
-        reader: &Overrides<'_>,
-        action: &Action,
-        (intent, kept): (&Intent, &[OverrideTerm]),
-        row: &'a Row,
-    ) -> Self {
-        let replaced = (!kept.is_empty()).then(|| reader.get(&action.replaced(row)?));
-        let intent = intent.keeping(kept, replaced.flatten());
-        Step {
-            row,
-            outlasting: action.outlasting(reader, row, intent.until),
-            intent,
-        }
-    }
-}
 
 /// The instances that an action touches, sorted. An override or a quarantine waits for the next process at its address, so it
 /// can be changed or ended while none runs.
@@ -101,10 +65,9 @@ pub async fn change(
         change.duration,
         exec.now(),
     )?;
-    let (sender, is_dry_run, missing) = (sender.clone(), change.dry_run, no_match(selector));
-    let (kept_terms, shortens) = (change.keep.clone(), change.shorten);
-    let changing = app.scans().run(move |node| {
-        let rows = touched_rows(&selection, node, &sender, &action);
+    let (asker, missing) = (sender.clone(), no_match(selector));
+    let planning = app.scans().run(move |node| -> Result<_, NamingError> {
+        let rows = touched_rows(&selection, node, &asker, &action);
         if rows.is_empty() {
             return Err(missing.into());
         }
@@ -112,53 +75,51 @@ pub async fn change(
             let message = format!("more than {TOUCHED_MAX} instances match; change them in parts");
             return Err(ApiError::new(ErrorCode::TooLarge, message).into());
         }
-        rows.iter().try_for_each(|row| action.check(node, &sender, row))?;
-        let reader = Overrides {
-            node,
-            sender: &sender,
-            now: exec.now(),
-        };
-        let steps = rows
-            .iter()
-            .map(|row| Step::of(&reader, &action, (&intent, &kept_terms), row));
-        let (steps, keeping): (Vec<_>, Vec<_>) =
-            steps.partition(|step| shortens || step.outlasting.is_empty());
-        let kept = keeping.into_iter().flat_map(|step| step.outlasting);
-        let kept = Vec::from_iter(kept.map(|(_, longer)| longer));
-        let ends: Option<Vec<_>> = match steps.is_empty() {
-            true => kept.iter().map(|longer| longer.until).collect(),
-            false => steps.iter().map(|step| step.intent.until).collect(),
-        };
-        let mut remaining = remaining(node, &action, &rows);
+        rows.iter().try_for_each(|row| action.check(node, &asker, row))?;
+        let remaining = remaining(node, &action, &rows);
         let hides = matches!(action, Action::Disable | Action::Quarantine | Action::Weight(0.0));
         let left = remaining.iter().filter(|_| hides);
-        let left = Vec::from_iter(left.map(|(service, counts)| ((*service).clone(), counts.usable)));
-        let lending = lending::of_emptied(&exec, &sender.scope, &left);
-        if !is_dry_run {
-            apply(&exec, &sender, &action, &steps)?;
-            // Another deployment may have acted meanwhile.
-            for (service, counts) in &mut remaining {
-                counts.usable = n_usable(node, service);
-            }
+        let left = Vec::from_iter(left.map(|(service, counts)| (service.clone(), counts.usable)));
+        let lending = lending::of_emptied(&exec, &asker.scope, &left);
+        Ok((rows, remaining, left, lending))
+    });
+    let (rows, mut remaining, left, lending) = planning.await?;
+    let mut effect = override_writes::act(app, sender, (change, &intent), &rows).await?;
+    if let Some(failure) = effect.failure {
+        let (n_done, n_all) = (effect.ends.len(), rows.len());
+        let message = format!("only {n_done} of {n_all} instances have changed: {failure}");
+        return Err(ApiError::new(ErrorCode::TooLarge, message).into());
+    }
+    effect.kept.cold_sort_by(|a, b| a.key.cmp(&b.key));
+    let ends: Option<Vec<_>> = match effect.ends.is_empty() {
+        true => effect.kept.iter().map(|longer| longer.until).collect(),
+        false => effect.ends.into_iter().collect(),
+    };
+    let is_dry_run = change.dry_run;
+    let reporting = app.scans().run(move |node| {
+        // Another deployment may have acted meanwhile.
+        for (service, counts) in remaining.iter_mut().filter(|_| !is_dry_run) {
+            counts.usable = n_usable(node, service);
         }
-        let key = |(service, row): &Row| InstanceKey {
-            service: names::name_of(service),
-            ip: row.ip.to_string(),
-            port: row.port,
-            cluster: row.cluster.to_string(),
-        };
-        Ok(TouchedInstances {
+        TouchedInstances {
             touched: rows.len(),
-            instances: rows.iter().map(key).collect(),
+            instances: rows.iter().map(key_of).collect(),
             until: ends.into_iter().flatten().max(),
             remaining: remaining.into_values().collect(),
-            kept,
-            missing: Vec::new(),
+            kept: effect.kept,
+            missing: effect.missing,
             fallbacks: borrowed::fallbacks_with(node, &left),
             lending,
-        })
+        }
     });
-    changing.await
+    Ok(reporting.await)
+}
+
+/// Waits for the members to confirm the writes of this node too, and leaves each missing one once in `done`.
+pub async fn confirm(app: &Application, done: &mut TouchedInstances) {
+    done.missing.extend(unconfirmed(app).await);
+    done.missing.cold_sort_by(|a, b| a.node.cmp(&b.node));
+    done.missing.dedup_by(|a, b| a.node == b.node);
 }
 
 fn n_usable(node: &Node, service: &ServiceKey) -> usize {
@@ -167,14 +128,10 @@ fn n_usable(node: &Node, service: &ServiceKey) -> usize {
 }
 
 /// The usable instances that an action would leave.
-fn remaining<'a>(
-    node: &Node,
-    action: &Action,
-    rows: &'a [Row],
-) -> BTreeMap<&'a ServiceKey, RemainingInstances> {
+fn remaining(node: &Node, action: &Action, rows: &[Row]) -> BTreeMap<ServiceKey, RemainingInstances> {
     let mut all = BTreeMap::new();
     for (service, row) in rows {
-        let counts = all.entry(service).or_insert_with(|| {
+        let counts = all.entry(service.clone()).or_insert_with(|| {
             let before = n_usable(node, service);
             RemainingInstances {
                 service: names::name_of(service),
@@ -193,44 +150,6 @@ fn remaining<'a>(
         }
     }
     all
-}
-
-fn apply(exec: &Executor, sender: &Sender, action: &Action, steps: &[Step<'_>]) -> Result<(), ApiError> {
-    for (n_done, step) in steps.iter().enumerate() {
-        let by = sender.event_author(step.intent.reason.as_deref());
-        let done = exec.with_node_as(by, |node, turn| {
-            action.apply(node, step.row, &step.intent, turn)?;
-            // The quarantine of all clusters is a record of its own.
-            let replaced = action.replaced(step.row).map(|target| target.key());
-            let mut others = step
-                .outlasting
-                .iter()
-                .filter(|(_, found)| Some(&found.key) != replaced.as_ref());
-            others.try_for_each(|(target, _)| end_target(node, target, turn))
-        });
-        done.map_err(|error| {
-            let message = format!("only {n_done} of {} instances have changed: {error}", steps.len());
-            ApiError::new(ErrorCode::TooLarge, message)
-        })?;
-    }
-    Ok(())
-}
-
-/// Waits until the members that serve have applied what this node has written so far. Returns all members that have not.
-pub async fn unconfirmed(app: &Application) -> Vec<MissingMember> {
-    let peers = &app.executor().node().peers;
-    let (position, deadline) = (peers.log_position(), Instant::now() + CONFIRMATION_TIMEOUT);
-    loop {
-        let behind = peers.behind(position);
-        if !behind.iter().any(|member| member.is_trusted()) || Instant::now() >= deadline {
-            let missing = behind.into_iter().map(|member| MissingMember {
-                node: member.address.into(),
-                reason: MissingReason::Silent,
-            });
-            return missing.collect();
-        }
-        sleep(POLL_INTERVAL).await;
-    }
 }
 
 fn no_match(selector: &InstanceSelector) -> ApiError {

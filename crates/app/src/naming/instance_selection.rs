@@ -42,6 +42,16 @@ pub(super) fn row_of(key: &InstanceKey) -> Result<Row, ApiError> {
     read().map_err(|error| ApiError::invalid("instances", error))
 }
 
+/// The name of a row in the API.
+pub(super) fn key_of((service, row): &Row) -> InstanceKey {
+    InstanceKey {
+        service: names::name_of(service),
+        ip: row.ip.to_string(),
+        port: row.port,
+        cluster: row.cluster.to_string(),
+    }
+}
+
 impl Selection {
     pub(super) fn read(
         selector: &InstanceSelector,

@@ -6,7 +6,8 @@
 //! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
 //! | `overrides`, `instances`, `services`, `remote_sources`, `borrowed`, `lending` | lists and details, from the data of this node |
 //! | `registrations`, `persistent_instances` | writes of clients over HTTP; those that go to the replicated store |
-//! | `override_changes`, `instance_selection`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
+//! | `override_changes`, `override_ends`, `instance_selection`, `instance_action`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
+//! | `override_writes`, `confirmations` | the way of such a write to the owner of its service, and back |
 //! | `conditions` | the check of `ifMatch` before these writes |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
 //! | `member_pages`, `subscribers`, `clients`, `busiest`, `graph`, `search`, `series` | questions to all members |
@@ -20,6 +21,7 @@ pub mod borrowed;
 pub mod busiest;
 pub mod clients;
 pub mod conditions;
+mod confirmations;
 pub mod dismissal;
 pub(crate) mod dubbo;
 pub mod error;
@@ -36,6 +38,8 @@ pub(crate) mod lost_services;
 mod member_pages;
 pub(crate) mod notes;
 pub mod override_changes;
+pub mod override_ends;
+pub(crate) mod override_writes;
 pub mod overrides;
 pub mod persistent_instances;
 pub mod record_changes;

@@ -1,73 +1,21 @@
-//! Sets and ends single overrides, each with its note.
-//!
-//! The node that gets a request writes it, without the owner of the service, so operators can act while members are away.
-//! Of two changes of one row at the same moment, the later one wins.
+//! Sets and ends single overrides, each with its note, at this node.
 
 use std::sync::Arc;
 
-use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo, OverrideKey};
-use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, Span};
+use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo};
+use rollcall_api_types::{ApiError, ErrorDetail, Span};
 use rollcall_core::registry::{self, GUARD_MAX, HiddenRows, Override, Quarantine, Record, RecordKey};
 use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
-use rollcall_node::rights::Scope;
 use rollcall_node::{Node, NodeError, Turn};
-use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::naming::aspects::Aspect;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::overrides::Overrides;
+use crate::naming::record_changes;
 use crate::naming::target::{Target, guarded};
-use crate::naming::{record_changes, rights};
-use crate::request::member_questions::{Question, ask_all};
-use crate::request::names;
 use crate::request::naming_error::NamingError;
 use crate::request::sender::Sender;
-
-/// Ends an override.
-///
-/// # Errors
-/// The key is wrong, the caller lacks the right, or there is no such override.
-pub async fn end(app: &Application, sender: &Sender, key: &OverrideKey) -> Result<(), NamingError> {
-    let (target, exec) = (Target::read(key)?, app.executor());
-    if target.is_for_operators() {
-        rights::check_operator(sender)?;
-    }
-    rights::check_write(sender, target.subject())?;
-    let (node, now) = (exec.node(), exec.now());
-    let was_set = match &target {
-        Target::KeptList(service) => {
-            let released = ask_all(app, sender, ReleaseList(names::name_of(service))).await;
-            released.answers.iter().any(|(_, was_kept)| *was_kept)
-        }
-        _ if (Overrides { node, sender, now }).get(&target).is_none() => false,
-        _ => exec.with_node_as(sender.event_author(None), |node, turn| {
-            end_target(node, &target, turn).map(|()| true)
-        })?,
-    };
-    let missing = || {
-        ApiError::not_found(format!("there is no such override on {}", target.subject()))
-            .because(ItemKind::Override.missing(target.subject()))
-            .into()
-    };
-    was_set.then_some(()).ok_or_else(missing)
-}
-
-/// Makes a member show the current list of a service. Each member keeps the last list by itself.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct ReleaseList(Name);
-
-impl Question for ReleaseList {
-    const NAME: &'static str = "releaseList";
-    /// True when the member has kept the last list until now.
-    type Answer = bool;
-
-    async fn answer(self, app: &Application, _: Scope) -> bool {
-        let service = names::known_key(&self.0);
-        app.executor()
-            .with_node(|node, turn| node.registry().release_now(&service, turn))
-    }
-}
 
 /// Sets a guard against empty lists. Admission control has checked that the sender is an operator.
 ///

@@ -11,7 +11,6 @@ use rollcall_core::registry::Override;
 use rollcall_core::{RowKey, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
-use rollcall_runtime::executor::Executor;
 use tokio::time::sleep;
 use tracing::warn;
 
@@ -19,6 +18,7 @@ use crate::application::Application;
 use crate::naming::aspects::Aspect;
 use crate::naming::notes::Note;
 use crate::naming::override_changes::end_target;
+use crate::naming::override_writes::other_owner;
 use crate::naming::target::Target;
 use crate::naming::{dismissal, followed_values};
 
@@ -31,7 +31,7 @@ const ROUNDS: usize = 32;
 /// Number of rounds between two searches for the overrides of instances that have gone.
 const EXPIRY_ROUNDS: usize = 4;
 
-/// Milliseconds for which the other members leave a note to its owner. They act too, because the owner may have failed.
+/// Milliseconds for which the other members leave a note to the owner of its service. They act too, because the owner may have failed.
 const OWNER_FIRST: u64 = 3_000;
 
 /// Milliseconds for which a new or restored note may lack its override, which is still on its way.
@@ -53,7 +53,7 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 let is_ready = app.executor().node().is_ready();
                 app.serving_time().sample(is_ready, app.executor().now().mono);
                 if is_ready {
-                    end_overrides(app.executor(), round);
+                    end_overrides(&app, round);
                 }
                 if round % EXPIRY_ROUNDS == 0 {
                     app.executor().with_node(|node, turn| {
@@ -84,22 +84,22 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
     })
 }
 
-fn end_overrides(exec: &Executor, round: usize) {
-    let node = exec.node();
-    let now = exec.now();
+fn end_overrides(app: &Application, round: usize) {
+    let exec = app.executor();
+    let (node, now) = (exec.node(), exec.now());
     let notes = Note::ending_or_in(node, |bucket| bucket % ROUNDS == round).into_iter();
     let due = notes.filter_map(|entry| {
         // For a restored note, this is the time of the restore.
         let (note, written) = (entry.value, Time(entry.stamp.millis().0));
-        let delay = if node.records.owns::<Note>(&note.about) {
-            0
-        } else {
-            OWNER_FIRST
-        };
         let target = Target::read(&note.about).ok()?;
+        let (namespace, service) = target.place();
+        let service = service
+            .cloned()
+            .unwrap_or_else(|| ServiceKey::new(namespace, "", ""));
+        let delay = other_owner(app, &service).map_or(0, |_| OWNER_FIRST);
         let counts = still_counts(node, &target, &note);
         let is_due = match counts {
-            true if is_enabled_anyway(node, &target) => true,
+            true if delay == 0 && is_enabled_anyway(node, &target) => true,
             true => note
                 .intent
                 .until
@@ -109,6 +109,7 @@ fn end_overrides(exec: &Executor, round: usize) {
         is_due.then_some((target, note, counts))
     });
     for (target, note, counts) in due.take(AT_A_TIME) {
+        let _alone = app.override_lock();
         let ended = exec.with_node(|node, turn| {
             if Note::stored(node, &target).as_ref() != Some(&note) {
                 return Ok(()); // Somebody has just set the override anew.

@@ -7,6 +7,7 @@ use rollcall_api_types::naming::{
 };
 use rollcall_api_types::{DEFAULT_GROUP, ErrorCode, Name, Span};
 use rollcall_core::model::host_port::join;
+use rollcall_core::sdk::is_key_of_dubbo;
 use rollcall_platform::printable::Printable;
 
 use super::selection::{Address, Selection, short_name};
@@ -99,7 +100,7 @@ impl ForAWhile {
 
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, CommandError> {
-    let (name, mut verb, (mut arguments, mut change)) = match change {
+    let (name, verb, (arguments, mut change)) = match change {
         Change::Disable(it) => (
             "disable",
             "disabled".to_owned(),
@@ -111,22 +112,18 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
             it.terms.of(InstanceAction::Quarantine, it.shorten),
         ),
         Change::Enable(instances) => ("enable", "enabled".into(), (instances, InstanceChange::default())),
-        Change::Weight(it) => (
-            "weight",
-            "reset the weight of".into(),
-            it.of(InstanceAction::ResetWeight, false),
-        ),
+        Change::Weight(it) => {
+            let (mut instances, mut change) = it.of(InstanceAction::ResetWeight, false);
+            let verb = match instances.words.pop().unwrap_or_default().as_str() {
+                "reset" => "reset the weight of".into(),
+                text => {
+                    (change.action, change.weight) = (InstanceAction::Weight, Some(weight(text)?));
+                    format!("gave the weight {text} to")
+                }
+            };
+            ("weight", verb, (instances, change))
+        }
     };
-    if name == "weight"
-        && let text = arguments.words.pop().unwrap_or_default()
-        && text != "reset"
-    {
-        let weight = text.parse::<f64>().ok();
-        let weight = weight.filter(|weight| (0.0..=10_000.0).contains(weight));
-        let wrong = || CommandError::Usage(format!("{text:?} is no weight, want 0 to 10000, or reset"));
-        (change.action, change.weight) = (InstanceAction::Weight, Some(weight.ok_or_else(wrong)?));
-        verb = format!("gave the weight {text} to");
-    }
     change.dry_run = arguments.dry_run;
     let selection = selection(call, name, &arguments).await?;
     let selector = InstanceSelector {
@@ -141,7 +138,7 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
             dry_run: true,
             ..change.clone()
         };
-        confirm(&send(call, &selection, &selector, &preview).await?)?;
+        confirm(&send(call, &selection, &selector, &preview).await?.remaining)?;
     }
     let touched = send(call, &selection, &selector, &change).await?;
     warn(call, &change, &touched).await;
@@ -151,6 +148,14 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
         Some(patience) => acknowledgements::wait(call, output, &touched, patience).await,
         None => Ok(output.into()),
     }
+}
+
+fn weight(text: &str) -> Result<f64, CommandError> {
+    let weight = text
+        .parse()
+        .ok()
+        .filter(|weight| (0.0..=10_000.0).contains(weight));
+    weight.ok_or_else(|| CommandError::Usage(format!("{text:?} is no weight, want 0 to 10000, or reset")))
 }
 
 async fn selection(call: &Invocation, name: &str, arguments: &AtAddress) -> Result<Selection, CommandError> {
@@ -208,9 +213,8 @@ async fn send(
 }
 
 /// Asks before a change hides the last usable instance of a service.
-fn confirm(preview: &TouchedInstances) -> Result<(), CommandError> {
-    let mut emptied = preview
-        .remaining
+pub(super) fn confirm(remaining: &[RemainingInstances]) -> Result<(), CommandError> {
+    let mut emptied = remaining
         .iter()
         .filter(|it| it.before > 0 && it.usable == 0)
         .peekable();
@@ -234,7 +238,7 @@ async fn warn_of_dubbo(call: &Invocation, change: &InstanceChange, selector: &In
     }
 }
 
-/// True when Dubbo has registered one of the instances: by interface with the key `dubbo`, or by application with keys below it.
+/// True when Dubbo has registered one of the instances.
 async fn has_dubbo(call: &Invocation, selector: &InstanceSelector) -> bool {
     let query = InstancesQuery {
         services: selector.services.clone(),
@@ -250,7 +254,7 @@ async fn has_dubbo(call: &Invocation, selector: &InstanceSelector) -> bool {
         .await;
     let instances = page.map(|page| page.items).unwrap_or_default();
     let mut keys = instances.iter().flat_map(|it| it.registered.metadata.keys());
-    keys.any(|key| key.split('.').next() == Some("dubbo"))
+    keys.any(|key| is_key_of_dubbo(key))
 }
 
 /// Says whose calls the change affects through fallbacks.
@@ -316,7 +320,7 @@ fn kept_line(longer: &OverrideInfo) -> String {
     format!("{service} at {address} stays {state} {end}{terms}; --shorten replaces that")
 }
 
-fn remaining_line(counts: &RemainingInstances, is_dry_run: bool) -> String {
+pub(super) fn remaining_line(counts: &RemainingInstances, is_dry_run: bool) -> String {
     let verb = if is_dry_run { "would have" } else { "has" };
     let usable = match counts.usable {
         0 => "no usable instance left".into(),

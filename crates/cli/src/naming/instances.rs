@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use rollcall_api_types::naming::{
-    BorrowedInstance, DeregisterInstance, InstanceInfo, InstanceQuery, InstanceStatus, InstancesQuery,
-    ListInstances,
+    BorrowedInstance, ChangeInstances, DeregisterInstance, InstanceAction, InstanceChange, InstanceInfo,
+    InstanceQuery, InstanceSelector, InstanceStatus, InstancesQuery, ListInstances, RemainingInstances,
+    ServiceSelector,
 };
 use rollcall_core::model::host_port::join;
+use rollcall_platform::printable::Printable;
 
 use super::borrowed;
+use super::changes::{confirm, remaining_line};
 use super::selection::{Address, Selection, Subject, choice, short_name};
 use crate::common_flags::{FirstOnes, InGroup, json};
 use crate::error::CommandError;
@@ -18,6 +21,7 @@ use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
 use crate::output::{Output, counted, note};
+use crate::terminal::has_terminal;
 
 const STATES: [InstanceStatus; 4] = [
     InstanceStatus::Healthy,
@@ -174,8 +178,36 @@ pub(crate) async fn deregister(call: &Invocation, arguments: Deregister) -> Resu
         port,
         cluster: arguments.cluster,
     };
+    let remaining = remaining_without(call, &query).await;
+    if has_terminal() {
+        confirm(&remaining)?;
+    }
     call.connection
         .call::<DeregisterInstance>(&query.into(), &())
         .await?;
-    Ok(Output::line(done).into())
+    let lines = remaining.iter().map(|counts| remaining_line(counts, false));
+    let lines = [done].into_iter().chain(lines);
+    Ok(Output::Text(lines.map(|line| format!("{}\n", Printable(line))).collect()).into())
+}
+
+/// What the service has without an instance. Nothing for a caller who may not read it.
+async fn remaining_without(call: &Invocation, instance: &InstanceQuery) -> Vec<RemainingInstances> {
+    let selector = InstanceSelector {
+        services: ServiceSelector {
+            namespace: Some(instance.service.namespace.clone()),
+            group: Some(instance.service.group.clone()),
+            name: Some(instance.service.name.clone()),
+        },
+        ip: Some(instance.ip.clone()),
+        port: Some(instance.port),
+        cluster: instance.cluster.clone(),
+        metadata: Vec::new(),
+    };
+    let hiding = InstanceChange {
+        action: InstanceAction::Disable,
+        dry_run: true,
+        ..InstanceChange::default()
+    };
+    let preview = call.connection.call::<ChangeInstances>(&selector, &hiding).await;
+    preview.map(|it| it.remaining).unwrap_or_default()
 }

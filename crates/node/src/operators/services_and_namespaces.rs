@@ -89,13 +89,6 @@ impl Records {
         self.set(&K::record_key(key), Some(K::encode(key, value)), turn)
     }
 
-    /// True at the one member that should act first on an entry, such as at its end. Only entries that are stored with a
-    /// service have such a member.
-    pub fn owns<K: DataKind>(&self, key: &K::Key) -> bool {
-        let (key, view) = (K::record_key(key), self.context.engine.view());
-        key.service().and_then(|service| view.owner(service)) == Some(self.context.registry.me())
-    }
-
     /// Checks whether [`Records::set`] accepts a record.
     ///
     /// # Errors

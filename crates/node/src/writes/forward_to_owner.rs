@@ -1,8 +1,9 @@
 //! Sends a write to the owner of its service, or to the next member in rank when the owner does not answer.
 
-use rollcall_core::{MemberId, Millis};
+use rollcall_core::{MemberId, Millis, ServiceKey};
 use rollcall_distro::message::{Forward, ForwardReply, WireDone, WireError};
 use rollcall_distro::{Progress, Stage};
+use smol_str::SmolStr;
 
 use crate::action::{Accepted, Action, CorrelationId, ForwardId};
 use crate::error::NodeError;
@@ -20,6 +21,24 @@ const MAX_OUTDATED: u8 = 3;
 const VISIBILITY_TIMEOUT: Millis = Millis(500);
 
 impl Writes {
+    /// The advertised address of the member that takes the writes of a service now, unless that is this node.
+    pub fn other_owner(&self, service: &ServiceKey) -> Option<SmolStr> {
+        let view = self.context.engine.view();
+        let owner = view.ranked(service).find(|id| self.takes_writes(*id))?;
+        view.address(owner)
+            .filter(|_| owner != self.context.engine.me())
+            .cloned()
+    }
+
+    fn takes_writes(&self, member: MemberId) -> bool {
+        member == self.context.engine.me() || self.context.engine.is_trusted(member)
+    }
+
+    /// Counts a write that an owner has not taken.
+    pub fn count_failed_forward(&self) {
+        self.forwards_failed.add();
+    }
+
     /// Takes a write that another member forwarded. The write may arrive late or twice. If the row has changed after
     /// the client sent the write, the row stays as it is.
     pub fn forwarded(&self, correlation_id: CorrelationId, forward: Forward, turn: &mut Turn<'_>) {
@@ -145,7 +164,7 @@ impl Writes {
             );
         }
         let (view, me) = (engine.view(), engine.me());
-        let is_candidate = |id: &MemberId| *id == me || (!job.tried.contains(id) && engine.is_trusted(*id));
+        let is_candidate = |id: &MemberId| !job.tried.contains(id) && self.takes_writes(*id);
         let to = view.ranked(job.write.service()).find(is_candidate);
         let Some(to) = to.filter(|id| *id != me && job.way.hops < MAX_HOPS) else {
             return self.apply(job, turn);

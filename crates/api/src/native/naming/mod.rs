@@ -13,7 +13,7 @@ use rollcall_app::application::Application;
 use rollcall_app::naming::conditions::NamingConditions;
 use rollcall_app::naming::{
     borrowed, clients, dismissal, graph, instance_changes, instances, last_reads, override_changes,
-    overrides, rights, search, service_changes, services, subscribers,
+    override_ends, overrides, rights, search, service_changes, services, subscribers,
 };
 use rollcall_app::request::NamingError;
 use rollcall_app::request::Sender;
@@ -201,8 +201,9 @@ async fn change_instances(request: Request<ChangeInstances>) -> Result<TouchedIn
         .await?;
     let mut done = instance_changes::change(app, sender, &request.query, &request.body).await?;
     drop(held);
-    if !request.body.dry_run {
-        done.missing = instance_changes::unconfirmed(app).await;
+    match request.body.dry_run {
+        true => notes.dry_run(),
+        false => instance_changes::confirm(app, &mut done).await,
     }
     notes.parameter("touched", done.touched);
     for (number, key) in (1..=NOTED_INSTANCES).zip(&done.instances) {
@@ -250,7 +251,7 @@ async fn end_override(request: Request<EndOverride>) -> Result<(), Failure> {
     let _held = NamingConditions { app, sender }
         .one_override(&request.query)
         .await?;
-    Ok(override_changes::end(app, sender, &request.query.target).await?)
+    Ok(override_ends::end(app, sender, &request.query.target).await?)
 }
 
 async fn set_guard(request: Request<SetGuard>) -> Result<OverrideInfo, Failure> {
