@@ -5,7 +5,7 @@ use rollcall_node::rights::{AUDITOR, Access, access_of};
 use rollcall_node::{Subject, Verb};
 
 /// The right in words, such as `the role ROLE_ADMIN`, and as a code.
-pub(crate) fn of(verb: Verb, subject: Subject<'_>) -> (String, ErrorDetail) {
+pub fn of(verb: Verb, subject: Subject<'_>) -> (String, ErrorDetail) {
     let resource = subject.to_string();
     let (action, role, permission) = match access_of(verb) {
         Access::Read => ("r", "ROLE_VIEWER", ErrorDetail::NeedsRead { resource }),

@@ -200,6 +200,7 @@ impl Target {
             cluster_name: "rollcall".into(),
             main_port: 8848,
             browser_rules: BrowserPolicy::default(),
+            native_api: Some(&rollcall_api_native::Native),
         };
         #[expect(clippy::expect_used, reason = "without a runtime there is nothing to test")]
         let runtime = tokio::runtime::Builder::new_current_thread()

@@ -28,6 +28,7 @@ pub(crate) fn client_app(
             cluster_name: config.node.cluster_name.clone(),
             main_port: config.port,
             log_levels,
+            native_api: Some(&rollcall_api_native::Native),
             has_web_console: config.has_web_console,
             browser_rules: BrowserPolicy {
                 origins: config.allowed_origins.clone(),

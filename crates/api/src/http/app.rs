@@ -1,9 +1,17 @@
 //! The HTTP service: the application, and the settings and metrics of its requests.
 
+use std::fmt::Debug;
 use std::sync::Arc;
 
+use axum::body::Body;
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use http::Response;
+use http::request::Parts;
+use rollcall_api_types::endpoint::PREFIX;
 use rollcall_app::application::Application;
 use rollcall_app::auth::Users;
+use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::configs::Configurations;
 use rollcall_app::request::Sender;
 use rollcall_node::Login;
@@ -13,6 +21,7 @@ use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_runtime::executor::Executor;
 
 use crate::http::request::cors_and_csrf::BrowserPolicy;
+use crate::http::request::error::HttpError;
 use crate::http::request::name_and_metadata_checks::Checked;
 use crate::http::request::params::Params;
 use crate::http::request_metrics::HttpCalls;
@@ -63,6 +72,37 @@ pub struct HttpSettings {
     pub log_levels: Arc<LogLevels>,
     /// What web pages may do.
     pub browser_rules: BrowserPolicy,
+    /// What serves the paths below `/rollcall/v1/`.
+    pub native_api: Option<&'static dyn NativeApi>,
+}
+
+/// The entry to the native API, which a crate above this one serves.
+pub trait NativeApi: Debug + Sync {
+    /// The response to a request for the native `path`, and the path of its row for metrics.
+    fn answer<'a>(
+        &self,
+        app: &'a HttpApp,
+        path: &'a str,
+        parts: &'a Parts,
+        body: Box<dyn UnreadBody + 'a>,
+        record: &'a mut RequestRecord<'_>,
+    ) -> BoxFuture<'a, (Option<&'static str>, Response<Body>)>;
+
+    /// The response to a request that no handler has answered.
+    fn failure(&self, error: HttpError) -> Response<Body>;
+}
+
+/// The body of a native request. It is read only after admission control.
+pub trait UnreadBody: Send {
+    /// As [`HttpApp::read_body`].
+    fn read<'a>(self: Box<Self>, app: &'a HttpApp, growth: usize) -> BoxFuture<'a, Result<Bytes, HttpError>>
+    where
+        Self: 'a;
+
+    /// Reads it without keeping it, for a short time.
+    fn discard<'a>(self: Box<Self>) -> BoxFuture<'a, ()>
+    where
+        Self: 'a;
 }
 
 impl HttpApp {
@@ -153,13 +193,20 @@ impl HttpApp {
         }
     }
 
+    /// The native API, and its path that `path` means, at the root or below the context path.
+    pub(super) fn native_path<'a>(&self, path: &'a str) -> Option<(&'static dyn NativeApi, &'a str)> {
+        let paths = [Some(path), path.strip_prefix(self.context_path())];
+        let path = paths.into_iter().flatten().find(|path| path.starts_with(PREFIX));
+        self.settings().native_api.zip(path)
+    }
+
     /// True when `auth_console_api` asks for a login on the routes for consoles, the native API among them.
     pub fn consoles_need_login(&self) -> bool {
         self.users().settings.closed_classes.console
     }
 
     /// True when `identity` proves nothing, and clients are served all the same.
-    pub(crate) fn serves_without_account(&self, identity: &Identity) -> bool {
+    pub fn serves_without_account(&self, identity: &Identity) -> bool {
         let rights = self.exec().node().rights();
         rights.login() != Login::On
             && *identity != Identity::SetupSecret

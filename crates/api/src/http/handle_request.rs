@@ -33,7 +33,6 @@ use crate::http::route::{Operation, Route};
 use crate::http::router::RouteMatch;
 use crate::http::{allowed_risks, rule_override};
 use crate::http::{audited, configs, console, refusals, router};
-use crate::native::{self, Failure};
 use crate::request_source;
 use crate::status_codes::{HttpFailure, HttpForm, left_out};
 
@@ -111,9 +110,8 @@ impl HttpApp {
         let now = || self.exec().now().wall;
         let (found, below) = self.find_route(path);
         let Some((route, in_path)) = found else {
-            return match native::serve::native_path(self, path) {
-                // Few requests are native, so the others need no room for this future.
-                Some(path) => Box::pin(native::serve::answer(self, path, parts, body, record)).await,
+            return match self.native_path(path) {
+                Some((native, path)) => native.answer(self, path, parts, Box::new(body), record).await,
                 None => (None, self.no_such_path(&parts.method, path, below, accepted)),
             };
         };
@@ -179,8 +177,8 @@ impl HttpApp {
     /// The answer to a request for `uri` that no handler has answered.
     pub fn failure(&self, uri: &Uri, error: HttpError) -> Response<Body> {
         let path = uri.path();
-        if native::serve::native_path(self, path).is_some() {
-            return Failure::from(error).into_response();
+        if let Some((native, _)) = self.native_path(path) {
+            return native.failure(error);
         }
         let api = path.strip_prefix(self.context_path()).map_or(Api::V1, Api::of);
         reply::failure(

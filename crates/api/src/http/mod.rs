@@ -27,7 +27,7 @@
 //! | `openapi/` | the description of this API |
 
 mod ai;
-pub(crate) mod allowed_risks;
+pub mod allowed_risks;
 pub mod app;
 pub mod audited;
 pub mod auth;
@@ -47,6 +47,6 @@ pub mod rollcall;
 pub mod route;
 mod route_table;
 mod router;
-pub(crate) mod rule_override;
+pub mod rule_override;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -4,13 +4,14 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use http::request::Parts;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use rollcall_core::Limit;
 use rollcall_net::listen::bytes_in_flight::{self, NoRoom};
 use rollcall_net::listen::long_queries::QueryTail;
 
-use crate::http::app::HttpApp;
+use crate::http::app::{HttpApp, UnreadBody};
 use crate::http::request::error::HttpError;
 
 /// Longest time until the whole body of a request has arrived.
@@ -61,11 +62,27 @@ impl RequestBody for Full<Bytes> {}
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Reads a body without keeping it, for a short time. Most senders look for the answer only after they have sent all.
-pub(crate) async fn discard(mut body: impl RequestBody) {
+async fn discard(mut body: impl RequestBody) {
     // A refusal by the budget would replace the answer that names the real reason.
     body.stop_counting();
     let read = async { while let Some(Ok(_)) = body.frame().await {} };
     let _ = tokio::time::timeout(DISCARD_TIMEOUT, read).await;
+}
+
+impl<B: RequestBody> UnreadBody for B {
+    fn read<'a>(self: Box<Self>, app: &'a HttpApp, growth: usize) -> BoxFuture<'a, Result<Bytes, HttpError>>
+    where
+        Self: 'a,
+    {
+        Box::pin(app.read_body(*self, growth))
+    }
+
+    fn discard<'a>(self: Box<Self>) -> BoxFuture<'a, ()>
+    where
+        Self: 'a,
+    {
+        Box::pin(discard(*self))
+    }
 }
 
 impl HttpApp {

@@ -2,21 +2,14 @@
 
 use http::header::AUTHORIZATION;
 use rollcall_net::client_connection::{Established, Transport};
+use rollcall_node::Verb;
 use rollcall_node::request::ConnectionInfo;
-use rollcall_node::{OperatorAccess, OperatorToken, Verb};
 use rollcall_wire::generation::Generation;
 use rollcall_wire::grpc::payload::{RequestType, envelope};
 
 use super::*;
 use crate::grpc::unary::Unary;
 use crate::http::route_table::{OWN_PATHS, PATHS};
-
-const TOKEN: &str = "0123456789abcdef";
-
-/// A node that other machines reach, so that operators need the token.
-fn guarded() -> HttpApp {
-    app_with(|config| config.operators = OperatorAccess::Token(OperatorToken::new(TOKEN)))
-}
 
 /// Sends a request with this header `Authorization`. Returns the status and the text.
 pub(super) async fn ask(
@@ -71,19 +64,6 @@ async fn every_http_call_that_operates_needs_the_token_and_no_other_does() {
         }
         let (status, text) = ask(&app, method, &path, Some(&bearer)).await;
         assert_ne!(status, 403, "{method} {path}: {text}");
-    }
-}
-
-#[tokio::test]
-async fn every_native_call_that_operates_needs_the_token_and_no_other_does() {
-    for call in native_rows::calls() {
-        let (app, operates) = (guarded(), call.operates || call.kind == native_rows::Kind::Users);
-        for wrong in [None, Some("Bearer 0123456789abcdeg")] {
-            let (status, error) = call.send(&app, wrong).await;
-            assert_eq!(status == 401, operates, "{call} with {wrong:?}: {status} {error}");
-        }
-        let (status, error) = call.send(&app, Some(&format!("Bearer {TOKEN}"))).await;
-        assert!(![401, 403, 500].contains(&status), "{call}: {status} {error}");
     }
 }
 

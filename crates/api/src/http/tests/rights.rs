@@ -1,29 +1,13 @@
 //! Tries each route and each type of gRPC request with each kind of caller. A new one is tried without a change here, and
 //! must refuse strangers unless a list in this file says otherwise.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use rollcall_app::auth::changes;
-use rollcall_consensus::parts::users::{Change, Grant, Row, User};
-use rollcall_node::{Login, OperatorAccess};
-use rollcall_users::jwt::{Claims, TokenKey, Tokens};
 use rollcall_wire::grpc::payload::{RequestType, envelope};
 use serde_json::json;
 
-use super::native_rows::{self, Kind};
 use super::operator_token::{all_operations, ask, connected};
 use super::*;
 use crate::grpc::unary::Unary;
 
-/// Callers with a valid token, each with its role.
-const USERS: [(&str, &str); 6] = [
-    ("other", "other"),
-    ("reader", "reader"),
-    ("writer", "writer"),
-    ("viewer", "ROLE_VIEWER"),
-    ("operator", "ROLE_OPERATOR"),
-    ("admin", "ROLE_ADMIN"),
-];
 const NAMES: &str = "namespaceId=dev&tenant=dev&customNamespaceId=dev&serviceName=s&dataId=d&group=G&groupName=G&key=dev%23%23G@@s&Listening-Configs=d%02G%02%02dev%01";
 
 /// Ends of paths that everybody may read.
@@ -45,12 +29,6 @@ const OPEN: [&str; 14] = [
 ];
 /// The same, but not in v3.
 const OPEN_BEFORE_V3: [&str; 5] = ["/metrics", "/switches", "/checkers", "/ids", "/idInfo"];
-/// Native calls that need both rights, so that neither the reader nor the writer may make them.
-const READ_AND_WRITE: [&str; 3] = [
-    "POST /rollcall/v1/proposal/reject?",
-    "POST /rollcall/v1/rollout?",
-    "DELETE /rollcall/v1/rollout?",
-];
 /// Parts of paths about the data of one namespace.
 const DATA: [&str; 14] = [
     "/ai/",
@@ -107,95 +85,9 @@ fn allowed(method: &str, path: &str, operates: bool) -> Option<&'static str> {
     })
 }
 
-/// A node with logins, and each caller with its token.
-fn node() -> (HttpApp, Vec<(&'static str, String)>) {
-    let app = app_with(|config| (config.login, config.operators) = (Login::On, OperatorAccess::Closed));
-    let user = |(name, role): (&str, &str)| User {
-        name: name.into(),
-        roles: [role.into()].into(),
-        not_before: 5,
-        ..User::default()
-    };
-    let grants = [
-        ("other", "prod:*:*", "rw"),
-        ("reader", "dev:*:*", "r"),
-        ("writer", "dev:*:*", "w"),
-    ];
-    let grants = grants.map(|(role, resource, action)| Grant {
-        role: role.into(),
-        resource: resource.into(),
-        action: action.into(),
-    });
-    let mut rows = vec![
-        Row::TokenKeys(vec![changes::new_key().unwrap()]),
-        Row::User(User {
-            is_locked: true,
-            ..user(("locked", "ROLE_ADMIN"))
-        }),
-    ];
-    rows.extend(USERS.map(user).map(Row::User));
-    rows.extend(grants.map(|grant| Row::Grant(grant, 0)));
-    for row in rows {
-        app.users().apply_change(Change {
-            key: row.key(),
-            now: Some(row),
-        });
-    }
-    app.users().trust();
-
-    let claims = |name: &str| Claims {
-        sub: name.into(),
-        exp: u64::MAX,
-        since: Some(5),
-        id: None,
-        serial: None,
-    };
-    let sign = |claims| app.users().directory().tokens.sign(&claims).unwrap();
-    let stranger = Tokens::new(vec![TokenKey::read(&changes::new_key().unwrap().0).unwrap()]);
-    let unsigned = [json!({"alg": "none"}), json!(claims("admin"))]
-        .map(|part| URL_SAFE_NO_PAD.encode(part.to_string()) + ".");
-    let mut callers = vec![
-        ("nobody", String::new()),
-        (
-            "expired",
-            sign(Claims {
-                exp: 1,
-                ..claims("admin")
-            }),
-        ),
-        (
-            "revoked",
-            sign(Claims {
-                since: Some(4),
-                ..claims("admin")
-            }),
-        ),
-        (
-            "revoked, of Nacos",
-            sign(Claims {
-                since: None,
-                ..claims("admin")
-            }),
-        ),
-        ("forged", stranger.sign(&claims("admin")).unwrap()),
-        ("unsigned", unsigned.concat()),
-        ("locked", sign(claims("locked"))),
-        ("removed", sign(claims("removed"))),
-    ];
-    callers.extend(USERS.map(|(name, _)| (name, sign(claims(name)))));
-    (app, callers)
-}
-
-fn expected(allowed: Option<&'static str>, callers: &[(&'static str, String)]) -> Vec<&'static str> {
-    allowed.map_or_else(
-        || callers.iter().map(|(name, _)| *name).collect(),
-        |names| names.split(' ').collect(),
-    )
-}
-
 #[tokio::test]
 async fn each_route_serves_those_who_have_the_right_and_nobody_else() {
-    let ((app, callers), mut wrong) = (node(), Vec::new());
+    let ((app, callers), mut wrong) = (with_logins(), Vec::new());
     for (method, path, operates) in all_operations() {
         let filled = path
             .replace("namespaceId/namespaceId", "namespaceId/dev")
@@ -219,46 +111,8 @@ async fn each_route_serves_those_who_have_the_right_and_nobody_else() {
 }
 
 #[tokio::test]
-async fn each_native_row_serves_those_who_have_the_right_and_nobody_else() {
-    let ((app, callers), mut wrong) = (node(), Vec::new());
-    for call in native_rows::calls() {
-        let allowed = match (call.kind, call.reads) {
-            (Kind::Public, _) => None,
-            (Kind::Users | Kind::Secrets, _) => Some("admin"),
-            _ if call.operates || READ_AND_WRITE.iter().any(|it| call.to_string().starts_with(it)) => {
-                Some("operator admin")
-            }
-            (Kind::Data, true) => Some("reader viewer operator admin"),
-            (Kind::Data, false) => Some("writer operator admin"),
-            // The handler filters. The tests with real nodes look for what it lets through.
-            (Kind::AllData, true) => Some("other reader viewer operator admin"),
-            (Kind::AllData, false) => Some("other writer operator admin"),
-            (Kind::Namespaces, true) => Some("other reader writer viewer operator admin"),
-            (Kind::Namespace, true) => Some("reader writer viewer operator admin"),
-            (Kind::Cluster, true) => Some("viewer operator admin"),
-            (Kind::Cluster | Kind::Namespaces | Kind::Namespace, false) => Some("operator admin"),
-        };
-        let mut served = Vec::new();
-        for (name, token) in &callers {
-            let (status, error) = call.send(&app, Some(&format!("Bearer {token}"))).await;
-            let is_known = USERS.iter().any(|(user, _)| user == name);
-            match status {
-                401 if !is_known => {}
-                403 if is_known && error.contains("this call needs the ") => {}
-                401 | 403 => wrong.push(format!("{call} refuses {name} with {status} {error}")),
-                _ => served.push(*name),
-            }
-        }
-        if served != expected(allowed, &callers) {
-            wrong.push(format!("{call} serves {served:?}"));
-        }
-    }
-    assert!(wrong.is_empty(), "{wrong:#?}");
-}
-
-#[tokio::test]
 async fn each_type_of_grpc_request_serves_those_who_have_the_right_and_nobody_else() {
-    let (app, callers) = node();
+    let (app, callers) = with_logins();
     let (unary, transport) = (Unary::new(app.application().clone(), 1024), connected(app.exec()));
     let key = json!({"tenant": "dev", "group": "G", "dataId": "d"});
     for (name, begins) in RequestType::SERVED
