@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rollcall_app::application::Application;
-use rollcall_app::configs::import::draft_of;
+use rollcall_app::configs::transfer::import::draft_of;
 use rollcall_app::naming::followed_values::AUTHOR;
 use rollcall_configs::draft::store_key;
 use rollcall_configs::writer::Writer;

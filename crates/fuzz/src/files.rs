@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use rollcall_ai::skill::{Skill, dated};
 use rollcall_api::http::request::multipart;
-use rollcall_app::configs::import_zip;
+use rollcall_app::configs::transfer::import_zip;
 use rollcall_formats::syntax;
 use rollcall_transfer::backup::whole_file::Check;
 use rollcall_transfer::import::dump::Survey;

@@ -14,12 +14,16 @@ use rollcall_api_types::configurations::{
     UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Page};
-use rollcall_app::configs::edit::Editor;
-use rollcall_app::configs::export::ExportForm;
+use rollcall_app::configs::reading::compare;
+use rollcall_app::configs::reading::list;
+use rollcall_app::configs::reading::listeners;
+use rollcall_app::configs::reading::take_over;
 use rollcall_app::configs::refusal_detail;
 use rollcall_app::configs::request_error::RequestError;
-use rollcall_app::configs::transfer::{self, Transfer};
-use rollcall_app::configs::{Configurations, Refusal, compare, list, listeners, take_over};
+use rollcall_app::configs::transfer::export::ExportForm;
+use rollcall_app::configs::transfer::reports::{self, Transfer};
+use rollcall_app::configs::writing::edit::Editor;
+use rollcall_app::configs::{Configurations, Refusal};
 use rollcall_app::request::{Sender, value_errors};
 use rollcall_node::{Subject, Verb};
 

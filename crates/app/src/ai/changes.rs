@@ -19,7 +19,7 @@ use super::own_services::{self, ServiceChanges, Usage};
 use super::queries::{self, AiSelector};
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::configs::batch::BatchEdit;
+use crate::configs::writing::batch::BatchEdit;
 use crate::request::sender::Sender;
 
 /// Most attempts of a change. In each round, one of the concurrent changes of a manifest wins.

@@ -10,9 +10,9 @@ use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::{Limit, Limits};
 use rollcall_node::Subject;
 
-use super::api_values::{key_of, namespace_id};
-use super::request_error::RequestError;
-use super::{Configurations, Refusal};
+use crate::configs::api_values::{key_of, namespace_id};
+use crate::configs::request_error::RequestError;
+use crate::configs::{Configurations, Refusal};
 use crate::request::sender::Sender;
 
 /// Longest source or alias, in characters.

@@ -18,10 +18,10 @@ use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-use super::Refusal;
-use super::batch::BatchEdit;
-use super::delivery_warnings::of_near_miss;
 use crate::application::Application;
+use crate::configs::Refusal;
+use crate::configs::writing::batch::BatchEdit;
+use crate::configs::writing::delivery_warnings::of_near_miss;
 use crate::store::leader_wait::RETRY_INTERVAL;
 
 /// The author in the history.

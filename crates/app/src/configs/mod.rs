@@ -29,55 +29,22 @@
 
 pub(crate) mod api_values;
 pub(crate) mod baselines;
-pub mod batch;
 mod change_counts;
-mod changed_keys;
 pub mod changes;
-mod check;
-pub mod client_copies;
-pub mod clone;
-pub mod compare;
-mod delivery_warnings;
-mod disk_reads;
-pub mod edit;
-pub mod export;
-pub mod fetches;
-mod filter;
+pub mod copies;
 pub(crate) mod group_watch;
-mod harms;
-mod history_eviction;
-pub mod import;
-pub mod import_zip;
+pub mod history;
 pub mod initial;
-mod key_history;
-pub mod list;
-pub(crate) mod listener_census;
-pub mod listeners;
-mod marks;
-mod merge;
-pub mod metadata;
-pub(crate) mod missing;
-mod poll_succession;
-mod promote;
-mod publication;
+pub mod reading;
 mod refusal_details;
 pub mod request_error;
 pub(crate) mod rollout_releases;
-mod rule_checks;
 mod store_changes;
-mod syntax_check;
-pub mod take_over;
-pub mod texts;
 pub mod transfer;
-mod unchanged;
-mod unconfirmed;
-mod undo;
-mod unpack;
 pub mod upstream;
-mod versions;
 #[cfg(test)]
 mod waiting_tests;
-pub(crate) mod write;
+pub mod writing;
 
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
@@ -99,15 +66,15 @@ use rollcall_settings::features::ConfigurationSettings;
 use smol_str::SmolStr;
 
 use self::change_counts::ChangeCounts;
-use self::disk_reads::DiskReads;
 use self::group_watch::GroupWatch;
-use self::listener_census::ListenerCensus;
+use self::reading::disk_reads::DiskReads;
+use self::reading::texts::Texts;
 use self::rollout_releases::RolloutReleases;
-use self::texts::Texts;
 use self::upstream::Upstream;
+use self::writing::listener_census::ListenerCensus;
 use crate::store::vault::Vault;
 
-pub use self::history_eviction::evict_history;
+pub use self::history::eviction::evict_history;
 pub use self::refusal_details::refusal_detail;
 pub use rollcall_configs::refusal::Refusal;
 
@@ -141,7 +108,7 @@ pub struct Configurations {
     /// Notified before each change at this node.
     changing: tokio::sync::Notify,
     pub(crate) checks: WorkLimit,
-    faultless: syntax_check::FaultlessTexts,
+    faultless: writing::syntax_check::FaultlessTexts,
     transfer: WorkLimit,
     pub(crate) searches: WorkLimit,
     pub(crate) exports: WorkLimit,
@@ -152,11 +119,11 @@ pub struct Configurations {
     rollouts: Arc<dyn RolloutReleases>,
     group_watches: RwLock<Vec<Arc<GroupWatch>>>,
     /// The changes that listeners have fetched last.
-    pub fetches: fetches::Fetches,
+    pub fetches: reading::fetches::Fetches,
     census: OnceLock<Arc<dyn ListenerCensus>>,
     upstream: RwLock<Option<Arc<dyn Upstream>>>,
-    marks: marks::Marks,
-    unconfirmed: unconfirmed::Unconfirmed,
+    marks: copies::marks::Marks,
+    unconfirmed: copies::unconfirmed::Unconfirmed,
 }
 
 counters! {
@@ -188,7 +155,7 @@ impl Configurations {
             changing: tokio::sync::Notify::new(),
             store,
             checks: WorkLimit::new(CHECKS),
-            faultless: syntax_check::FaultlessTexts::default(),
+            faultless: writing::syntax_check::FaultlessTexts::default(),
             transfer: WorkLimit::new(1),
             searches: WorkLimit::new(SEARCHES),
             exports: WorkLimit::new(EXPORTS),
@@ -197,11 +164,11 @@ impl Configurations {
             changes: ChangeCounts::default(),
             rollouts,
             group_watches: RwLock::default(),
-            fetches: fetches::Fetches::default(),
+            fetches: reading::fetches::Fetches::default(),
             census: OnceLock::new(),
             upstream: RwLock::default(),
-            marks: marks::Marks::default(),
-            unconfirmed: unconfirmed::Unconfirmed::default(),
+            marks: copies::marks::Marks::default(),
+            unconfirmed: copies::unconfirmed::Unconfirmed::default(),
             settings,
         }
     }

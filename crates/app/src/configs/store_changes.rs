@@ -9,8 +9,8 @@ use rollcall_core::ConfigurationKey;
 use rollcall_node::{Node, Turn};
 use smol_str::SmolStr;
 
-use super::Configurations;
-use super::group_watch::GroupWatch;
+use crate::configs::Configurations;
+use crate::configs::group_watch::GroupWatch;
 
 impl Configurations {
     /// Watches these groups for as long as the process runs.

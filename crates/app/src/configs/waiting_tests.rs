@@ -10,8 +10,10 @@ use rollcall_platform::clock::Clock;
 use rollcall_runtime::executor::Executor;
 use serde_json::json;
 
-use super::{Configurations, list, take_over};
 use crate::application::Application;
+use crate::configs::Configurations;
+use crate::configs::reading::list;
+use crate::configs::reading::take_over;
 use crate::request::sender::Sender;
 
 fn application() -> Application {

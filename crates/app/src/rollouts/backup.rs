@@ -19,7 +19,7 @@ use vec1::Vec1;
 use crate::application::Application;
 use crate::configs::changes::checks::check_distinct;
 use crate::configs::request_error::RequestError;
-use crate::configs::write::exemption;
+use crate::configs::writing::submit::exemption;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
 use crate::store::documents::decode;

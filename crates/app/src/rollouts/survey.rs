@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::configs::listeners::{self, Listening};
+use crate::configs::reading::listeners::{self, Listening};
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::sender::Sender;
 use crate::rollouts::state::MAX_PROBES;

@@ -21,7 +21,7 @@ use crate::application::Application;
 use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::RequestError;
-use crate::configs::write::exemption;
+use crate::configs::writing::submit::exemption;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 use crate::store::documents::Document;

@@ -10,8 +10,8 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::configs::listener_census::ListenerCensus;
-use crate::configs::listeners;
+use crate::configs::reading::listeners;
+use crate::configs::writing::listener_census::ListenerCensus;
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::sender::Sender;
 

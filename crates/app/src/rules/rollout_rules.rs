@@ -17,7 +17,7 @@ use super::{plans, second_user};
 use crate::application::Application;
 use crate::configs::api_values::author_of;
 use crate::configs::request_error::RequestError;
-use crate::configs::write::exemption;
+use crate::configs::writing::submit::exemption;
 use crate::request::sender::Sender;
 
 /// Refuses a plan that is less careful than one that a rule enforces. An override is added to the note of the change.

@@ -18,9 +18,10 @@ use serde::{Deserialize, Serialize};
 
 use super::checks::check_fit;
 use crate::application::Application;
+use crate::configs::Refusal;
 use crate::configs::api_values::{author_of, key_of, namespace_id};
+use crate::configs::reading::listeners;
 use crate::configs::request_error::{RequestError, check_readable};
-use crate::configs::{Refusal, listeners};
 use crate::request::member_questions::{Question, ask_others};
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;

@@ -15,9 +15,9 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use crate::application::Application;
-use crate::configs::client_copies::confirm_copies;
+use crate::configs::copies::listeners::confirm_copies;
+use crate::configs::copies::missing::save_marks;
 use crate::configs::initial::{self, InitialError};
-use crate::configs::missing::save_marks;
 use crate::naming::persistent_instances;
 use crate::sites::polls;
 use crate::startup::{newer_members, store_gate};

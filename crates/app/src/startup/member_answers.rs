@@ -48,7 +48,7 @@ const QUESTIONS: &[QuestionRow] = &[
     question_row::<crate::why::fetched::FetchesHere>(),
     question_row::<crate::why::neighbours::FetchersHere>(),
     // Configurations.
-    question_row::<crate::configs::listeners::ListenersQuestion>(),
+    question_row::<crate::configs::reading::listeners::ListenersQuestion>(),
     question_row::<cluster::listeners::ListenedContents>(),
     question_row::<crate::rules::census::ServedFor>(),
     question_row::<crate::secrets::administration::KeyIds>(),

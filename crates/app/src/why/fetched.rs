@@ -12,7 +12,7 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::configs::fetches::Fetch;
+use crate::configs::reading::fetches::Fetch;
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;

@@ -12,7 +12,7 @@ use smol_str::SmolStr;
 
 use super::fetched::FetchesHere;
 use crate::application::Application;
-use crate::configs::fetches::Fetch;
+use crate::configs::reading::fetches::Fetch;
 use crate::request::member_questions::{Question, ask_all};
 use crate::request::sender::Sender;
 

@@ -7,7 +7,7 @@ use axum::body::Body;
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use percent_encoding::percent_decode_str;
 use rollcall_app::cluster::listeners::{ListenedContent, ListenedContents};
-use rollcall_app::configs::fetches::FetchingListener;
+use rollcall_app::configs::reading::fetches::FetchingListener;
 use rollcall_app::secrets::listening::Listener;
 use rollcall_configs::draft;
 use rollcall_configs::table::{Reader, Tag};

@@ -1,6 +1,6 @@
 //! Changes the description and the tags of a configuration.
 
-use rollcall_app::configs::metadata::MetadataChange;
+use rollcall_app::configs::writing::metadata::MetadataChange;
 use smol_str::SmolStr;
 
 use super::{author, key, missing};

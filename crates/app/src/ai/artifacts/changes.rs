@@ -12,7 +12,7 @@ use super::{prompt_copy, skill_files};
 use crate::ai::changes::retrying;
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::configs::batch::BatchEdit;
+use crate::configs::writing::batch::BatchEdit;
 use crate::request::sender::Sender;
 
 /// Largest sum of all stored skills, in bytes. Each snapshot and each backup carries them.

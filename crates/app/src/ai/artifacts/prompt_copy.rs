@@ -10,7 +10,7 @@ use rollcall_consensus::parts::configurations::{Attributes, Condition};
 use super::error::ArtifactError;
 use super::stored;
 use crate::application::Application;
-use crate::configs::batch::BatchEdit;
+use crate::configs::writing::batch::BatchEdit;
 use crate::request::sender::Sender;
 
 /// The edit that makes the copy follow a change. A repeated publication brings a copy up to date too.

@@ -13,8 +13,8 @@ use vec1::Vec1;
 
 use crate::configs::Configurations;
 use crate::configs::api_values::key_of;
-use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::configs::writing::edit::Editor;
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;

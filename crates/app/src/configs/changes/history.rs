@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use super::recorded::{RecordedSet, contents, is_listed};
 use crate::application::Application;
 use crate::configs::api_values::namespace_id;
-use crate::configs::changed_keys::{alignment_deadline, keys_of};
+use crate::configs::reading::changed_keys::{alignment_deadline, keys_of};
 use crate::configs::request_error::RequestError;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;

@@ -10,9 +10,9 @@ use vec1::Vec1;
 
 use super::checks::{check_writable, keys_of, readable_keys};
 use crate::configs::api_values::author_of;
-use crate::configs::edit::Editor;
 use crate::configs::request_error::RequestError;
-use crate::configs::write::exemption;
+use crate::configs::writing::edit::Editor;
+use crate::configs::writing::submit::exemption;
 
 impl Editor<'_> {
     /// Publishes a set, or in a dry run only checks it.

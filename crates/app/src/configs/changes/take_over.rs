@@ -8,7 +8,7 @@ use rollcall_transfer::changes::merge::{self, Merged};
 
 use crate::application::Application;
 use crate::configs::api_values::{key_of, kind_of};
-use crate::configs::changed_keys::{alignment_deadline, changed_keys};
+use crate::configs::reading::changed_keys::{alignment_deadline, changed_keys};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::request::sender::Sender;
 

@@ -13,8 +13,8 @@ use vec1::Vec1;
 use super::checks::{check_writable, keys_of};
 use super::recorded::{is_copy, is_listed};
 use crate::configs::api_values::author_of;
-use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::RequestError;
+use crate::configs::writing::edit::{Editor, remark};
 use crate::request::names::configuration_name;
 
 /// How a file of a set is now.

@@ -1,7 +1,7 @@
 //! `ConfigQueryRequest`: returns a configuration.
 
 use rollcall_app::application::Application;
-use rollcall_app::configs::fetches::FetchingListener;
+use rollcall_app::configs::reading::fetches::FetchingListener;
 use rollcall_app::secrets::listening::Listener;
 use rollcall_app::secrets::serving::{Query, ServedContent};
 use rollcall_configs::draft;

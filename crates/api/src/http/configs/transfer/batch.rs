@@ -1,7 +1,7 @@
 //! `/rollcall/configurations/import`: one batch of `rollcall config import`.
 
 use http::StatusCode;
-use rollcall_app::configs::import::{Import, ImportFailure};
+use rollcall_app::configs::transfer::import::{Import, ImportFailure};
 use rollcall_core::{Limit, limits};
 use rollcall_transfer::import::protocol::{Batch, Imported};
 

@@ -1,0 +1,5 @@
+//! history
+
+pub(crate) mod eviction;
+mod key_history;
+mod versions;

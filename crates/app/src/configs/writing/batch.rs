@@ -1,0 +1,79 @@
+//! Changes several configurations atomically.
+
+use rollcall_configs::draft::{Draft, store_key};
+use rollcall_configs::writer::Writer;
+use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Outcome, ReleaseKey};
+use rollcall_consensus::parts::instances;
+use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_runtime::executor::Executor;
+
+use crate::configs::writing::submit::exemption;
+use crate::configs::{Configurations, Refusal};
+
+/// A change of one formal release in a batch.
+#[derive(Clone, Debug)]
+pub struct BatchEdit {
+    /// The configuration.
+    pub key: ConfigurationKey,
+    /// The version that it must have; 0 if it must not exist.
+    pub base: Option<u64>,
+    /// What to publish, without a check of the syntax. `None` removes the configuration, if it exists.
+    pub content: Option<(String, Attributes)>,
+    /// A further condition for publishing.
+    pub condition: Condition,
+}
+
+impl Configurations {
+    /// Applies all changes of `instances` and then all edits in their order, or nothing. No two edits may have the same key.
+    ///
+    /// # Errors
+    /// As [`Configurations::publish`]. After [`Refusal::Conflict`] the table has the versions that differ.
+    pub async fn write_batch(
+        &self,
+        batch: Vec<BatchEdit>,
+        instances: Vec<instances::Command>,
+        writer: &Writer,
+        exec: &Executor,
+    ) -> Result<(), Refusal> {
+        let (origin, limits) = (self.origin(writer, exec), exec.node().limits());
+        let (mut edits, mut n_configurations) = (Vec::with_capacity(batch.len()), self.table.n_stored());
+        for BatchEdit {
+            key,
+            base,
+            content,
+            condition,
+        } in batch
+        {
+            let action = match content {
+                Some((text, attributes)) => {
+                    if self.table.releases(&key).formal().is_none() {
+                        n_configurations += 1;
+                        limits.check(Limit::Configurations, n_configurations)?;
+                    }
+                    let draft = Draft {
+                        condition,
+                        ..Draft::formal(&key, text, attributes, writer.clone())
+                    };
+                    Action::Publish(Box::new(draft.check_stored(&self.table, limits)?))
+                }
+                None => Action::Remove(store_key(&key), ReleaseKey::Formal),
+            };
+            edits.push(Edit {
+                base: base
+                    .map(|version| (ReleaseKey::Formal, version))
+                    .into_iter()
+                    .collect(),
+                ..Edit::plain(action, origin.clone())
+            });
+        }
+        let outcome = if instances.is_empty() {
+            self.submit(edits, writer, exec).await?
+        } else {
+            self.apply(edits, exemption(writer, exec), instances).await?
+        };
+        match outcome {
+            Outcome::Refused => Err(Refusal::Conflict),
+            _ => Ok(()),
+        }
+    }
+}
