@@ -4,7 +4,7 @@ use rollcall_api_types::changes::{
     Change, ChangeFile, ChangeFilePreview, ChangeResult, ChangesPage, ExportChanges, GetChange, ListChanges,
     PreviewChangeFile, PublishChange, UndoChange, Undone,
 };
-use rollcall_app::configs::changes::{export, history, take_over};
+use rollcall_app::configs::changes::{ChangeSets, export, history, take_over};
 use rollcall_node::{Subject, Verb};
 
 use crate::configurations::editor;
@@ -31,7 +31,9 @@ async fn publish(request: Request<PublishChange>) -> Result<ChangeResult, Failur
         .map(|item| item.name_in(&request.query.namespace));
     request.notes.files(names);
     let editor = editor(&request.app, &request.sender);
-    let result = editor.publish_set(&request.query, request.body).await?;
+    let result = ChangeSets::from(editor)
+        .publish(&request.query, request.body)
+        .await?;
     if let Some(id) = result.id {
         request.notes.parameter("change", id);
     }
@@ -48,7 +50,9 @@ async fn get(request: Request<GetChange>) -> Result<Change, Failure> {
 
 async fn undo(request: Request<UndoChange>) -> Result<Undone, Failure> {
     let editor = editor(&request.app, &request.sender);
-    let undone = editor.undo_set(&request.query, request.body).await?;
+    let undone = ChangeSets::from(editor)
+        .undo(&request.query, request.body)
+        .await?;
     request.notes.files(undone.files.iter().cloned());
     if let Some(id) = undone.id {
         request.notes.parameter("change", id);

@@ -28,7 +28,7 @@ crate::endpoints! {
     /// 409 if a file has changed since. One that has its former state is skipped, so a repeated call succeeds.
     UndoChange: POST "change/undo" (ChangeQuery, Json<UndoBody>) -> Json<Undone>;
     /// Returns one change, or all since a time, with the contents before and afterwards.
-    ExportChanges: GET "changes/export" (ExportChangesQuery, Nothing) -> Json<ChangeFile>;
+    ExportChanges: GET "changes/export" (ExportChangesQuery, Nothing) -> Json<ChangeFile>, reads Linearizable;
     /// Merges a saved change with the configurations of a namespace, and returns the results. Changes nothing.
     PreviewChangeFile: POST "changes/take-over" (InNamespace, Json<ChangeFileBody>) -> Json<ChangeFilePreview>, reads Linearizable;
 }

@@ -377,8 +377,8 @@ fn add_slow_requests(sources: &Sources, scans: Scans, configurations: Arc<Config
                 scans.places().waiting("report"),
                 scans.pages().waiting("page"),
                 scans.comparisons().waiting("comparison"),
-                configurations.searches.waiting("search"),
-                configurations.exports.waiting("export"),
+                configurations.reads.searches.waiting("search"),
+                configurations.transfers.exports.waiting("export"),
             ],
         );
     });

@@ -88,7 +88,7 @@ pub(crate) async fn round(
     unfit.extend(copy_all(link, &found.removed, Accept::Removals).await?);
     let configurations = link.app.configurations();
     if !configurations.table().is_complete() {
-        configurations.declare_complete().await?;
+        configurations.copies.declare_complete().await?;
     }
     Box::pin(holds::mark_equal(link, &found)).await?;
     Ok(Round {

@@ -34,7 +34,8 @@ pub(crate) fn apply_change(app: &Application, state: State) {
         .clone()
         .map(|bridge| WriteThrough::new(app.clone(), bridge));
     app.configurations()
-        .set_upstream(upstream.map(|upstream| Arc::new(upstream) as Arc<dyn Upstream>));
+        .upstream
+        .set(upstream.map(|upstream| Arc::new(upstream) as Arc<dyn Upstream>));
     known.send_replace(Some(state));
 }
 

@@ -171,7 +171,10 @@ impl Link {
                 }
                 (None, _) => return Ok(false),
             };
-            let edit = Edit::plain(action, app.configurations().origin(&writer, app.executor()));
+            let edit = Edit::plain(
+                action,
+                app.configurations().history.authorship(&writer, app.executor()),
+            );
             if self.apply(edit, before.as_deref()).await? != Outcome::Refused {
                 app.bridging().counts.copies.add();
                 return Ok(exists);

@@ -15,7 +15,7 @@ pub(crate) const BATCH: usize = 500;
 pub(crate) type Marks = BTreeMap<ConfigurationKey, Mark>;
 
 pub(crate) async fn all(app: &Application) -> Result<Marks, StoreError> {
-    let all = app.configurations().read_rows(bridge_marks::all).await?;
+    let all = app.configurations().history.read_rows(bridge_marks::all).await?;
     Ok(all
         .into_iter()
         .map(|(key, mark)| (table_key(&key), mark))
@@ -25,6 +25,7 @@ pub(crate) async fn all(app: &Application) -> Result<Marks, StoreError> {
 pub(crate) async fn of(app: &Application, key: &ConfigurationKey) -> Result<Option<Mark>, StoreError> {
     let key = store_key(key);
     app.configurations()
+        .history
         .read_rows(move |rows| bridge_marks::of_configuration(rows, &key))
         .await
 }

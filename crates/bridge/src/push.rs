@@ -278,7 +278,7 @@ async fn write_configuration(
     let request = match link.here(key) {
         None => Request::Remove(client_name(key)),
         Some(release) => {
-            let text = link.app.configurations().text(release.version).await?;
+            let text = link.app.configurations().texts.text(release.version).await?;
             let sent = publication_of(&text, &release.attributes, release.author.user.as_deref());
             Request::Publish(client_name(key), if if_absent { sent.if_absent() } else { sent })
         }

@@ -100,6 +100,7 @@ pub(crate) async fn formerly_shared(link: &Link) -> Result<BTreeSet<Subject>, Br
     let keys = link
         .app
         .configurations()
+        .history
         .read_rows(bridge_marks::instances)
         .await?;
     let subject =

@@ -157,7 +157,7 @@ pub(crate) async fn removed_here(
     let marks = marks::all(&link.app).await?;
     let mut removed = Vec::new();
     for key in keys.iter().filter(|key| link.here(key).is_none()) {
-        if marks.contains_key(key) || !link.app.configurations().history(key).await?.is_empty() {
+        if marks.contains_key(key) || !link.app.configurations().history.numbers(key).await?.is_empty() {
             removed.push(key.clone());
         }
     }

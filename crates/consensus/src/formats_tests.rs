@@ -19,7 +19,6 @@ use crate::parts::{Command, Outcome, configurations, users, webhooks};
 use crate::raft_types::{
     Entry, Membership, Piece, Position, Proposal, StoredMembership, Vote, Write as OneWrite, WriteId,
 };
-
 use crate::tables::{MemoryRows, Tables};
 
 const KNOWN: &str = include_str!("formats.txt");
@@ -340,10 +339,6 @@ fn forms_of_providers() -> Vec<(&'static str, Vec<u8>)> {
         users::Command::Link(user, 2),
         users::Command::Add(users::Row::GroupRole(mapping)),
     ];
-    assert_eq!(
-        commands.clone().map(|command| Command::Users(command).level()),
-        [5, 5]
-    );
     applied_to_users(commands)
 }
 
@@ -351,7 +346,6 @@ fn form_of_batch_with_instances() -> (&'static str, Vec<u8>) {
     let instances = vec![Instances::Delete { key: key() }];
     let batch = configurations::Command::BatchWithInstances(Vec::new(), Default::default(), instances);
     let command = Command::Configurations(batch);
-    assert_eq!(command.level(), 5);
     ("command", postcard::to_vec(&command).unwrap())
 }
 

@@ -14,16 +14,14 @@ use rollcall_api_types::configurations::{
     UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Page};
-use rollcall_app::configs::reading::compare;
-use rollcall_app::configs::reading::list;
-use rollcall_app::configs::reading::listeners;
-use rollcall_app::configs::reading::take_over;
+use rollcall_app::configs::Refusal;
+use rollcall_app::configs::reading::{changed_keys, compare, list, listeners, merge, take_over};
 use rollcall_app::configs::refusal_detail;
 use rollcall_app::configs::request_error::RequestError;
 use rollcall_app::configs::transfer::export::ExportForm;
 use rollcall_app::configs::transfer::reports::{self, Transfer};
+use rollcall_app::configs::transfer::unpack;
 use rollcall_app::configs::writing::edit::Editor;
-use rollcall_app::configs::{Configurations, Refusal};
 use rollcall_app::request::{Sender, value_errors};
 use rollcall_node::{Subject, Verb};
 
@@ -103,6 +101,7 @@ async fn get(request: Request<GetConfiguration>) -> Result<Configuration, Failur
     Ok(request
         .app
         .configurations()
+        .history
         .detail(&request.query, &request.sender)
         .await?)
 }
@@ -122,19 +121,25 @@ async fn remove(request: Request<RemoveConfiguration>) -> Result<(), Failure> {
 async fn versions(
     request: Request<ListConfigurationVersions>,
 ) -> Result<Page<ConfigurationVersion>, Failure> {
-    Ok(request.app.configurations().versions(&request.query).await?)
+    Ok(request
+        .app
+        .configurations()
+        .history
+        .versions(&request.query)
+        .await?)
 }
 
 async fn key_history(request: Request<ListKeyVersions>) -> Result<Page<KeyVersion>, Failure> {
     let app = request.app.application();
     Ok(app
         .configurations()
+        .history
         .key_history(app.scans(), request.query)
         .await?)
 }
 
 async fn changed_keys(request: Request<PreviewChangedKeys>) -> Result<ChangedKeys, Failure> {
-    Ok(Configurations::changed_keys(request.app.application(), request.body).await?)
+    Ok(changed_keys::of_contents(request.app.application(), request.body).await?)
 }
 
 async fn restore(request: Request<RestoreConfiguration>) -> Result<Published, Failure> {
@@ -159,11 +164,16 @@ async fn preview_take_over(request: Request<PreviewTakeOver>) -> Result<TakeOver
 }
 
 async fn merge(request: Request<PreviewMerge>) -> Result<MergeResult, Failure> {
-    Ok(Configurations::merge(request.app.application(), request.body).await?)
+    Ok(merge::merge(request.app.application(), request.body).await?)
 }
 
 async fn get_gray(request: Request<GetGrayRelease>) -> Result<GrayReleaseWithContent, Failure> {
-    Ok(request.app.configurations().gray_detail(&request.query).await?)
+    Ok(request
+        .app
+        .configurations()
+        .history
+        .gray_detail(&request.query)
+        .await?)
 }
 
 async fn publish_gray(request: Request<PublishGrayRelease>) -> Result<Published, Failure> {
@@ -191,12 +201,17 @@ async fn compare(request: Request<CompareConfigurations>) -> Result<Page<Compari
 
 async fn export(request: Request<ExportConfigurations>) -> Result<Download, Failure> {
     let app = &request.app;
-    let place = app.configurations().may_export(request.sender.from).await;
-    let chosen = transfer::exported(app.application(), &request.sender, &request.query).await?;
+    let place = app
+        .configurations()
+        .transfers
+        .may_export(request.sender.from)
+        .await;
+    let chosen = reports::exported(app.application(), &request.sender, &request.query).await?;
     Ok(Download {
         file_name: format!("configurations-{}.zip", request.query.namespace),
         body: Body::from_stream(
             app.configurations()
+                .transfers
                 .export(chosen, ExportForm::Rollcall, place)
                 .await?,
         ),
@@ -210,7 +225,7 @@ async fn import(request: Request<ImportConfigurations>) -> Result<TransferReport
 }
 
 async fn unpack(request: Request<UnpackConfigurations>) -> Result<UnpackedFile, Failure> {
-    Ok(Configurations::unpack(request.app.application(), &request.query.namespace, request.body).await?)
+    Ok(unpack::unpack(request.app.application(), &request.query.namespace, request.body).await?)
 }
 
 async fn clone(request: Request<CloneConfigurations>) -> Result<TransferReport, Failure> {
@@ -223,18 +238,20 @@ async fn baselines(request: Request<ListBaselines>) -> Result<Page<NamedBaseline
     Ok(request
         .app
         .configurations()
-        .baselines(&request.query, &request.sender)
+        .baselines
+        .page(&request.query, &request.sender)
         .await?)
 }
 
 async fn baseline(request: Request<GetBaseline>) -> Result<Baseline, Failure> {
-    Ok(request.app.configurations().baseline(&request.query).await?)
+    Ok(request.app.configurations().baselines.of(&request.query).await?)
 }
 
 async fn applied_folders(request: Request<GetAppliedFolders>) -> Result<AppliedFolders, Failure> {
     Ok(request
         .app
         .configurations()
+        .baselines
         .applied_folders(&request.sender)
         .await?)
 }
@@ -244,7 +261,8 @@ async fn set_baselines(request: Request<SetBaselines>) -> Result<(), Failure> {
     let limits = app.exec().node().limits();
     Ok(app
         .configurations()
-        .set_baselines(namespace, request.body.items, &request.sender, limits)
+        .baselines
+        .set(namespace, request.body.items, &request.sender, limits)
         .await?)
 }
 

@@ -5,7 +5,7 @@ use rollcall_api_types::configurations::ALLOW_RISKS;
 use rollcall_configs::risk::AllowedRisks;
 
 /// The risks that a request names.
-pub(crate) fn of(headers: &HeaderMap) -> AllowedRisks {
+pub fn of(headers: &HeaderMap) -> AllowedRisks {
     let lines = headers
         .get_all(ALLOW_RISKS)
         .iter()

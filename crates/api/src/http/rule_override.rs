@@ -18,7 +18,7 @@ const REASON: usize = 190;
 ///
 /// # Errors
 /// 400 without a reason, and 403 for a sender who could not remove a rule either.
-pub(crate) fn admit(
+pub fn admit(
     app: &HttpApp,
     headers: &HeaderMap,
     sender: &mut Sender,
@@ -44,6 +44,6 @@ pub(crate) fn admit(
         app.application().audit().note(entry, Verdict::Refused);
         return Err(HttpError::OverrideForbidden);
     }
-    app.configurations().count_override();
+    app.configurations().writes.rules.count_override();
     Ok(())
 }

@@ -85,7 +85,7 @@ pub struct GrpcFailure {
 const MISSING: i32 = 300;
 
 /// Cuts a long error text. Such a text repeats a value of the request.
-pub(crate) fn clipped(mut text: String) -> String {
+pub fn clipped(mut text: String) -> String {
     const LONGEST: usize = 2 << 10;
     if text.len() > LONGEST {
         text.truncate(text.floor_char_boundary(LONGEST));

@@ -100,7 +100,7 @@ pub(super) async fn retrying<E: AttemptError, F: Future<Output = Result<String, 
     attempt: impl Fn() -> F,
 ) -> Result<String, E> {
     for _ in 0..ATTEMPTS {
-        app.configurations().catch_up().await?;
+        app.configurations().reads.catch_up().await?;
         match attempt().await {
             Err(error) if error.is_conflict() => app.ai().count_conflict(),
             done => return done,
@@ -299,8 +299,9 @@ async fn commit(
     let (configurations, exec) = (app.configurations(), app.executor());
     let writer = sender.writer(sender.author(sender.said_name.clone()), sender.from.to_smolstr());
     services.prepare()?;
-    if !configurations.has_upstream() {
+    if !configurations.upstream.is_set() {
         configurations
+            .writes
             .write_batch(edits, services.commands()?, &writer, exec)
             .await?;
     } else {
@@ -312,6 +313,7 @@ async fn commit(
                     ..edit
                 };
                 configurations
+                    .writes
                     .write_batch(vec![edit], Vec::new(), &writer, exec)
                     .await?;
             }

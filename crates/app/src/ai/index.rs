@@ -193,7 +193,7 @@ impl AiIndex {
         if self.release(key).is_none() {
             return Ok(None);
         }
-        let found = Box::pin(self.configurations.find(key, &Default::default())).await?;
+        let found = Box::pin(self.configurations.reads.find(key, &Default::default())).await?;
         Ok(found.map(|found| (found.release, found.text)))
     }
 

@@ -100,7 +100,7 @@ pub async fn find(
     };
     match look().await {
         Err(AiError::NotFound(..) | AiError::NoVersion(..) | AiError::Unreadable(..)) => {
-            Box::pin(app.configurations().catch_up()).await?;
+            Box::pin(app.configurations().reads.catch_up()).await?;
             look().await
         }
         found => found,

@@ -55,7 +55,7 @@ impl<'a> CredentialRestore<'a> {
         let (present, settings) = (app.users().directory(), &app.users().settings);
         let shares_credentials = items.iter().any(|item| is_shared(&present, item));
         let is_new = is_unused(&present) && app.site_rows().all().is_empty() && !shares_credentials;
-        let is_rebuilt = is_new || app.configurations().check_imported().is_err();
+        let is_rebuilt = is_new || app.configurations().copies.check_imported().is_err();
         Ok(CredentialRestore {
             app,
             present,

@@ -138,7 +138,8 @@ impl Restore<'_> {
             Known::Configuration(draft) => {
                 self.0
                     .configurations()
-                    .check_no_upstream("a restore of configurations")?;
+                    .upstream
+                    .check_none("a restore of configurations")?;
                 draft.clone().check(self.0.configurations().table(), limits)?;
             }
             Known::Baseline(key, baseline, owner) => {
@@ -263,6 +264,7 @@ impl Restore<'_> {
             Known::Configuration(draft) => {
                 self.0
                     .configurations()
+                    .writes
                     .publish_within(*draft, Limits::for_restore(), exec)
                     .await?
             }
@@ -270,7 +272,8 @@ impl Restore<'_> {
                 let baselines = [(store_key(&table_key(&key)), (baseline, Some(*owner)))].into();
                 self.0
                     .configurations()
-                    .write_baselines(baselines, Limits::for_restore())
+                    .baselines
+                    .write(baselines, Limits::for_restore())
                     .await?
             }
             Known::Fallback(key, rule) => write_fallback(self.0, fallbacks::Command::Set(key, rule)).await?,

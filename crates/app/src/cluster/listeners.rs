@@ -1,4 +1,4 @@
-//! Which contents the listeners at all members have, as the Nacos APIs list them. `configs/listeners.rs` also judges them.
+//! Which contents the listeners at all members have, as the Nacos APIs list them. `configs/reading/listeners.rs` also judges them.
 
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::ConfigurationKey;

@@ -1,18 +1,21 @@
 //! Reads and sets the baselines of `rollcall config apply`. They change no configuration, so no rule holds for them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use rollcall_api_types::configurations::{self as api, BaselinesQuery, MAX_BASELINES, NamedBaseline};
 use rollcall_api_types::{ApiError, Name, Page, U64};
 use rollcall_configs::draft::{self, store_key, table_key};
+use rollcall_configs::refusal::Refusal;
+use rollcall_consensus::Store;
 use rollcall_consensus::parts::baselines::{self as part, Baseline, Command, Outcome, Owner};
 use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::{Limit, Limits};
 use rollcall_node::Subject;
 
 use crate::configs::api_values::{key_of, namespace_id};
+use crate::configs::disk_reads::DiskReads;
 use crate::configs::request_error::RequestError;
-use crate::configs::{Configurations, Refusal};
 use crate::request::sender::Sender;
 
 /// Longest source or alias, in characters.
@@ -21,7 +24,7 @@ const MAX_NAME: usize = 256;
 const SCAN_STEP: usize = 1_000;
 
 /// New baselines. One without an owner keeps the one that it has.
-type Baselines = BTreeMap<Key, (Baseline, Option<Owner>)>;
+type NewBaselines = BTreeMap<Key, (Baseline, Option<Owner>)>;
 
 fn shown(stored: Baseline, owner: Owner) -> api::Baseline {
     api::Baseline {
@@ -36,12 +39,19 @@ fn shown(stored: Baseline, owner: Owner) -> api::Baseline {
     }
 }
 
-impl Configurations {
+/// What `config apply` remembers.
+#[derive(Debug)]
+pub struct Baselines {
+    pub(super) store: Store,
+    pub(super) rows: Arc<DiskReads>,
+}
+
+impl Baselines {
     /// A page of the baselines that `sender` may read.
     ///
     /// # Errors
     /// A wrong namespace or cursor, or an error of the store.
-    pub async fn baselines(
+    pub async fn page(
         &self,
         query: &BaselinesQuery,
         sender: &Sender,
@@ -56,7 +66,7 @@ impl Configurations {
                 data_id: data_id.into(),
             });
         let scope = sender.scope.clone();
-        let found = self.read_rows(move |rows| {
+        let found = self.rows.read(move |rows| {
             let is_readable = |key: &Key| scope.shows(&table_key(key));
             part::page(
                 rows,
@@ -83,14 +93,16 @@ impl Configurations {
     ///
     /// # Errors
     /// A wrong name, or an error of the store.
-    pub async fn baseline(&self, name: &Name) -> Result<api::Baseline, RequestError> {
+    pub async fn of(&self, name: &Name) -> Result<api::Baseline, RequestError> {
         let key = store_key(&key_of(name)?);
         // Nothing sorts between a key and this one.
         let next = Key {
             data_id: format!("{}\0", key.data_id).into(),
             ..key.clone()
         };
-        let found = self.read_rows(move |rows| part::page(rows, None, Some(&next), 1, &|_| true));
+        let found = self
+            .rows
+            .read(move |rows| part::page(rows, None, Some(&next), 1, &|_| true));
         let own = found.await?.pop().filter(|(found, ..)| *found == key);
         Ok(own
             .map(|(_, stored, owner)| shown(stored, owner))
@@ -103,7 +115,7 @@ impl Configurations {
     /// An error of the store.
     pub async fn applied_folders(&self, sender: &Sender) -> Result<api::AppliedFolders, RequestError> {
         let scope = sender.scope.clone();
-        let found = self.read_rows(move |rows| {
+        let found = self.rows.read(move |rows| {
             let is_readable = |key: &Key| scope.shows(&table_key(key));
             let mut folders = BTreeSet::new();
             let mut below = None;
@@ -130,7 +142,7 @@ impl Configurations {
     ///
     /// # Errors
     /// A broken rule, a configuration that `sender` may not write, an old revision, or an error of the store.
-    pub async fn set_baselines(
+    pub async fn set(
         &self,
         namespace: &str,
         items: Vec<NamedBaseline>,
@@ -165,7 +177,7 @@ impl Configurations {
             owner.iter().try_for_each(check_owner)?;
             baselines.insert(store_key(&key), (stored, owner));
         }
-        if let Outcome::Superseded(newer) = self.execute_baselines(baselines, true, limits).await? {
+        if let Outcome::Superseded(newer) = self.execute(baselines, true, limits).await? {
             let why = format!("this source has applied the newer revision {newer} meanwhile");
             return Err(ApiError::conflict(why).into());
         }
@@ -173,14 +185,14 @@ impl Configurations {
     }
 
     /// Sets checked baselines, whatever revisions they replace.
-    pub(crate) async fn write_baselines(&self, baselines: Baselines, limits: &Limits) -> Result<(), Refusal> {
-        self.execute_baselines(baselines, false, limits).await.map(drop)
+    pub(crate) async fn write(&self, baselines: NewBaselines, limits: &Limits) -> Result<(), Refusal> {
+        self.execute(baselines, false, limits).await.map(drop)
     }
 
     /// There may be as many baselines as configurations.
-    async fn execute_baselines(
+    async fn execute(
         &self,
-        baselines: Baselines,
+        baselines: NewBaselines,
         only_forward: bool,
         limits: &Limits,
     ) -> Result<Outcome, Refusal> {

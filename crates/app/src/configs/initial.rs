@@ -82,7 +82,7 @@ pub(crate) async fn publish(app: &Application) -> Result<(), InitialError> {
 /// After `true`, this member serves what another one has just published.
 async fn is_used(app: &Application) -> Result<bool, StoreError> {
     app.store().catch_up().await?;
-    let is_used = app.configurations().read_rows(part::has_had_any).await?;
+    let is_used = app.configurations().history.read_rows(part::has_had_any).await?;
     app.store().catch_up().await?;
     Ok(is_used)
 }
@@ -120,6 +120,7 @@ async fn write(app: &Application, batch: &[BatchEdit]) -> Result<(), Refusal> {
     let (configurations, exec) = (app.configurations(), app.executor());
     let writer = Writer::exempt(Some(AUTHOR.into()));
     configurations
+        .writes
         .write_batch(batch.to_vec(), Vec::new(), &writer, exec)
         .await?;
     info!(
@@ -138,7 +139,8 @@ async fn write(app: &Application, batch: &[BatchEdit]) -> Result<(), Refusal> {
         baselines.insert(store_key(&edit.key), (baseline, None));
     }
     if let Err(error) = configurations
-        .write_baselines(baselines, exec.node().limits())
+        .baselines
+        .write(baselines, exec.node().limits())
         .await
     {
         warn!(%error, "`config apply` will take the initial configurations for the work of somebody else");

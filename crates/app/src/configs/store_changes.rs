@@ -33,9 +33,9 @@ impl Configurations {
             Change::Complete => return node.refused_clients.redo_now(turn),
             Change::Marked(key, mark) => {
                 let key = table_key(key);
-                let was_missing = self.is_missing(&key);
-                self.take_mark(&key, *mark);
-                if was_missing && !self.is_missing(&key) {
+                let was_missing = self.copies.is_missing(&key);
+                self.copies.take_mark(&key, *mark);
+                if was_missing && !self.copies.is_missing(&key) {
                     node.configurations.changed(&key, turn);
                 }
                 return;
@@ -44,7 +44,8 @@ impl Configurations {
         };
         let is_formal = *which == ReleaseKey::Formal;
         if is_formal {
-            self.follow_in_marks(&table_key(key), now.is_none(), turn.now);
+            self.copies
+                .follow_in_marks(&table_key(key), now.is_none(), turn.now);
         }
         for watch in self.group_watches.read().iter() {
             watch.note(Some(&key.group));

@@ -11,9 +11,7 @@ use rollcall_runtime::executor::Executor;
 use serde_json::json;
 
 use crate::application::Application;
-use crate::configs::Configurations;
-use crate::configs::reading::list;
-use crate::configs::reading::take_over;
+use crate::configs::reading::{changed_keys, list, merge, take_over};
 use crate::request::sender::Sender;
 
 fn application() -> Application {
@@ -31,10 +29,10 @@ async fn a_list_passes_the_comparisons_that_wait() {
     let merge = json!({"type": "yaml", "base": "a: 1", "mine": "a: 2", "theirs": "a: 1"});
     let take = json!({"type": "yaml", "content": "a: 1", "source": "a: 2", "keys": []});
     let mut waiting = [
-        Configurations::changed_keys(&app, serde_json::from_value(keys).unwrap())
+        changed_keys::of_contents(&app, serde_json::from_value(keys).unwrap())
             .map(|result| result.is_ok())
             .boxed_local(),
-        Configurations::merge(&app, serde_json::from_value(merge).unwrap())
+        merge::merge(&app, serde_json::from_value(merge).unwrap())
             .map(|result| result.is_ok())
             .boxed_local(),
         take_over::preview(&app, serde_json::from_value(take).unwrap())
@@ -65,12 +63,16 @@ async fn only_a_faultless_text_of_the_same_type_is_not_parsed_again() {
         (&broken, (true, false)),
         (&doubtful, (false, true)),
     ] {
-        let (found, _) = configurations.syntax_of("yaml", text.clone()).await;
+        let (found, _) = configurations
+            .writes
+            .contents
+            .syntax_of("yaml", text.clone())
+            .await;
         assert_eq!((found.mistake.is_some(), found.warning.is_some()), wanted);
     }
-    let _running = configurations.checks.take_all().await;
+    let _running = configurations.writes.contents.places.take_all().await;
     let is_parsed = |kind: &'static str, text: &str| {
-        let check = configurations.syntax_of(kind, text.to_owned());
+        let check = configurations.writes.contents.syntax_of(kind, text.to_owned());
         check.now_or_never().is_none()
     };
     assert!(!is_parsed("yaml", &sound));

@@ -87,7 +87,7 @@ async fn applications_of(app: &Application, scope: &Scope, service: &ServiceKey)
     let mapping = releases
         .formal()
         .filter(|mapping| mapping.size <= MAX_MAPPING && scope.shows(&key))?;
-    let text = app.configurations().text(mapping.version).await.ok()?;
+    let text = app.configurations().texts.text(mapping.version).await.ok()?;
     let names = str::from_utf8(&text).ok()?.split(',');
     let all = names.map(|name| ServiceKey::new(service.namespace(), service.group(), name.trim()));
     Some(all.filter(|application| scope.shows(application)).collect())

@@ -149,7 +149,7 @@ pub async fn search(
         let namespace = wanted.within.namespace.as_deref();
         let (text, in_contents) = (query.q.trim(), query.contents.unwrap_or(true));
         match wanted.asks_for(SearchKind::Configuration) {
-            true => configs::list::hits(app, sender, namespace, text, in_contents, wanted.limit)
+            true => configs::reading::list::hits(app, sender, namespace, text, in_contents, wanted.limit)
                 .await
                 .ok(),
             false => Some((Vec::new(), false)),

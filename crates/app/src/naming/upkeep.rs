@@ -179,6 +179,7 @@ fn sample(app: &Application) {
         SeriesName::HiddenInstances => (rows.disabled + rows.quarantined) as u64,
         SeriesName::Configurations => {
             app.configurations()
+                .reads
                 .count(&Scope::Everything, None)
                 .configurations as u64
         }

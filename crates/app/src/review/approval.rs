@@ -16,6 +16,7 @@ use super::proposal_view::{approved, details_of};
 use super::proposals::{Proposals, keys_in, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::api_values::key_of;
+use crate::configs::changes::ChangeSets;
 use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::request_error::RequestError;
 use crate::configs::writing::edit::Editor;
@@ -65,7 +66,7 @@ impl Proposals<'_> {
         closing: Closing,
     ) -> Result<Approved, RequestError> {
         let configurations = self.app.configurations();
-        configurations.check_no_upstream("an approval")?;
+        configurations.upstream.check_none("an approval")?;
         // An approver's exempt role lifts nothing: the change is not the approver's.
         let exemption = Exemption {
             override_reason: self.sender.override_reason.clone(),
@@ -117,7 +118,9 @@ impl Proposals<'_> {
                 Outcome::Forbidden(rule) if rule.requirement == Requirement::Rollout && !in_steps => {
                     in_steps = true
                 }
-                Outcome::Forbidden(violation) => return Err(configurations.forbidden(violation).into()),
+                Outcome::Forbidden(violation) => {
+                    return Err(configurations.writes.rules.forbidden(violation).into());
+                }
                 Outcome::Conflict => {
                     // This member has the other change now, so the checks can name it.
                     let edits = self.approved_edits(query, open, &details, &closing).await?;
@@ -141,10 +144,18 @@ impl Proposals<'_> {
         match has_plan {
             true => {
                 configurations
+                    .writes
+                    .rules
                     .listeners(&Vec::from_iter(keys.iter().map(table_key)))
                     .await
             }
-            false => configurations.listeners_for_rules(&keys, exemption).await,
+            false => {
+                configurations
+                    .writes
+                    .rules
+                    .listeners_for_rules(&keys, exemption)
+                    .await
+            }
         }
     }
 
@@ -178,12 +189,11 @@ impl Proposals<'_> {
         let items = Vec::from_iter(items);
         let keys = readable_keys(sender, &name.namespace, &items)?;
         let note = details.first().and_then(|first| first.note.clone());
-        let prepared = Editor {
+        let editor = Editor {
             sender,
             ..self.editor()
-        }
-        .prepare_set(&keys, items, note)
-        .await;
+        };
+        let prepared = ChangeSets::from(editor).prepare(&keys, items, note).await;
         let mut edits = prepared.map_err(|error| match error {
             RequestError::Api(error) if error.current_version.is_some() => {
                 let message = format!("{name} has changed since proposal {id} was made. Merge both into a new proposal");

@@ -77,7 +77,12 @@ impl Proposals<'_> {
         let (file, content) = found.ok_or_else(|| not_open(id, None))?;
         let text = content.as_deref().unwrap_or_default();
         Ok(ProposalWithContent {
-            verbatim_secrets: self.app.configurations().verbatim_secrets(&key, text.as_bytes()),
+            verbatim_secrets: self
+                .app
+                .configurations()
+                .writes
+                .contents
+                .verbatim_secrets(&key, text.as_bytes()),
             proposal: self.shown(id.0, &stored, file),
             content,
             rollout,
@@ -109,14 +114,15 @@ impl Proposals<'_> {
                     .formal()
                     .map(|formal| formal.version);
                 if let Some(version) = formal
-                    && configurations.text(version).await? == content.as_bytes()
+                    && configurations.texts.text(version).await? == content.as_bytes()
                 {
                     continue;
                 }
             }
             in_steps.push(key);
         }
-        if in_steps.is_empty() || configurations.listeners(&in_steps).await == Listeners::Absent {
+        if in_steps.is_empty() || configurations.writes.rules.listeners(&in_steps).await == Listeners::Absent
+        {
             return Ok(None);
         }
         Ok(own.or(plans::demanded_plan(self.app, &keys_in(open))?))

@@ -23,6 +23,7 @@ use vec1::Vec1;
 use super::stored_proposals::StoredProposal;
 use crate::application::Application;
 use crate::configs::api_values::key_of;
+use crate::configs::changes::ChangeSets;
 use crate::configs::changes::checks::{check_writable, readable_keys};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::writing::edit::{Editor, remark};
@@ -80,7 +81,9 @@ impl Proposals<'_> {
             Some(id) => self.replaceable(&keys, id).await?,
             None => None,
         };
-        self.editor().prepare_set(&keys, items, note).await?;
+        ChangeSets::from(self.editor())
+            .prepare(&keys, items, note)
+            .await?;
         let maker = match self.app.users().maker_of(&self.sender.identity).await {
             Err(UserError::Store(error)) => return Err(error.into()),
             found => found.map_err(|revoked| ApiError::new(ErrorCode::Forbidden, revoked))?,
@@ -205,6 +208,7 @@ impl Proposals<'_> {
         let texts = self
             .app
             .configurations()
+            .history
             .read_rows(move |rows| part::contents(rows, id.0, &own));
         let texts = texts
             .await?

@@ -19,7 +19,7 @@ use vec1::Vec1;
 use crate::application::Application;
 use crate::configs::changes::checks::check_distinct;
 use crate::configs::request_error::RequestError;
-use crate::configs::writing::submit::exemption;
+use crate::configs::writing::rule_checks::exemption;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
 use crate::store::documents::decode;
@@ -49,7 +49,7 @@ pub(crate) fn saved_rollout(
 /// Checks a line.
 pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Result<Start, RequestError> {
     let (configurations, exec) = (app.configurations(), app.executor());
-    configurations.check_no_upstream("a rollout")?;
+    configurations.upstream.check_none("a rollout")?;
     let saved = Rollout::deserialize(&item.state)
         .map_err(|error| ApiError::invalid("state", error))?
         .upgraded();
@@ -59,7 +59,7 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
     }
     let (first, now) = (Draft::from(item.configuration.clone()), clocks(exec.now()).wall);
     let (origin, namespace) = (
-        configurations.origin(&first.author, exec),
+        configurations.history.authorship(&first.author, exec),
         first.namespace.clone(),
     );
     let publication = |draft: Draft| {

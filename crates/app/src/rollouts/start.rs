@@ -21,10 +21,11 @@ use vec1::Vec1;
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of};
+use crate::configs::changes::ChangeSets;
 use crate::configs::changes::checks::{check_writable, keys_of, readable_keys};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::writing::edit::Editor;
-use crate::configs::writing::submit::exemption;
+use crate::configs::writing::rule_checks::exemption;
 use crate::request::names::configuration_name;
 use crate::request::scans::PAGE_TIME;
 use crate::request::sender::Sender;
@@ -89,7 +90,7 @@ pub(super) async fn checked(
         sender,
     };
     let keys = readable_keys(sender, key.namespace(), &items)?;
-    Ok((editor.prepare_set(&keys, items, note).await?, plan))
+    Ok((ChangeSets::from(editor).prepare(&keys, items, note).await?, plan))
 }
 
 /// Starts a rollout.
@@ -119,6 +120,8 @@ pub async fn start(
     // A rule must be named before all other obstacles. But the store decides, and adds an override to the note.
     for edit in &edits {
         app.configurations()
+            .writes
+            .rules
             .check_rules(edit.clone(), exemption.clone())
             .await?;
     }
@@ -209,7 +212,7 @@ pub(super) async fn repetition(
             .releases(&table_key(edit.action.key()));
         match releases.get(&which) {
             None if open.is_some() && matches!(edit.action, Action::Remove(..)) => {}
-            Some(release) if app.configurations().repeats(edit, release).await? => {
+            Some(release) if app.configurations().writes.repeats(edit, release).await? => {
                 repeated.push(release.clone())
             }
             _ => return Ok(None),
@@ -260,7 +263,7 @@ pub(crate) async fn prepare(
         return Err(refusal(key, "a removal has no steps").into());
     }
     let mut rollout = planned(app, &keys, plan)?;
-    app.configurations().check_no_upstream("a rollout")?;
+    app.configurations().upstream.check_none("a rollout")?;
     if let Some(Repetition::Published(_)) = repetition(app, &edits, &rollout.plan).await? {
         return Err(refusal(key, "it has this content already")
             .because(ErrorDetail::SameContent)
@@ -302,7 +305,7 @@ async fn added_keys_of(app: &Application, edit: &Edit) -> Result<Vec<String>, St
     };
     let former = app
         .configurations()
-        .texts()
+        .texts
         .read(formal.version)
         .await?
         .unwrap_or_default();
@@ -369,7 +372,7 @@ pub(super) fn obstacle<'a>(
     } else if let Some(limit) = OpenRollouts::count(rollouts).reached_limit(keys.first().namespace()) {
         ApiError::conflict(limit)
     } else {
-        ApiError::conflict(app.configurations().check_no_upstream("a rollout").err()?)
+        ApiError::conflict(app.configurations().upstream.check_none("a rollout").err()?)
     };
     Some((keys.first(), obstacle))
 }

@@ -100,6 +100,7 @@ pub async fn content(app: &Application, name: &Name) -> Result<RolloutContent, R
     let id = stored.row.release_id(&key).ok_or_else(|| removes(name))?;
     let text = app
         .configurations()
+        .history
         .read_rows(move |rows| part::text(rows, &key, id));
     Ok(RolloutContent {
         id: U64(stored.row.id),
@@ -118,6 +119,7 @@ pub async fn attributes(app: &Application, name: &Name) -> Result<ConfigurationA
     let id = stored.row.release_id(&key).ok_or_else(|| removes(name))?;
     let release = app
         .configurations()
+        .history
         .read_rows(move |rows| part::release(rows, &key, id));
     let release = release.await?.ok_or_else(|| dropped(name))?;
     Ok(attributes_of(&name.name, &release.attributes))

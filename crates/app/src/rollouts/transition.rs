@@ -16,7 +16,7 @@ use crate::rollouts::state::StoredRollout;
 /// Returns false for a conflict.
 pub(super) async fn write(app: &Application, command: Command) -> Result<bool, Refusal> {
     match app.store().execute(command).await? {
-        Outcome::Forbidden(violation) => Err(app.configurations().forbidden(violation)),
+        Outcome::Forbidden(violation) => Err(app.configurations().writes.rules.forbidden(violation)),
         outcome => Ok(outcome != Outcome::Conflict),
     }
 }
@@ -46,7 +46,7 @@ pub(super) async fn commit(
         state: serde_json::to_string(next).unwrap_or_default(),
         effect,
         report: is_news.then(|| report(next)),
-        origin: app.configurations().origin(by, app.executor()),
+        origin: app.configurations().history.authorship(by, app.executor()),
     };
     let is_done = write(app, Command::Update(Box::new(update))).await?;
     if is_done && is_news {

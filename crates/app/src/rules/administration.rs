@@ -21,7 +21,7 @@ use crate::application::Application;
 use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::RequestError;
-use crate::configs::writing::submit::exemption;
+use crate::configs::writing::rule_checks::exemption;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
 use crate::store::documents::Document;
@@ -87,11 +87,7 @@ pub async fn set(app: &Application, pattern: &str, body: RuleBody) -> Result<Cha
 pub async fn remove(app: &Application, pattern: &str) -> Result<Changed, RequestError> {
     let pattern = present_pattern(app, pattern)?;
     let before = json!(find(app, &pattern));
-    match app
-        .configurations()
-        .write(Command::RemoveRule(pattern.clone()))
-        .await?
-    {
+    match app.store().execute(Command::RemoveRule(pattern.clone())).await? {
         Outcome::Removed => Ok(Changed {
             before,
             after: json!(null),
@@ -145,9 +141,15 @@ pub async fn requirements(
     let mut rules = configurations.table().rules().to_vec();
     rules.retain(|rule| rule.holds_for(&stored_key, &exemption.roles));
     let needs_rollout = rules.iter().any(|rule| rule.rollout.is_some())
-        && configurations.listeners(std::slice::from_ref(&key)).await != Listeners::Absent;
+        && configurations
+            .writes
+            .rules
+            .listeners(std::slice::from_ref(&key))
+            .await
+            != Listeners::Absent;
     let undone = !rules.is_empty()
         && configurations
+            .history
             .read_rows(move |rows| was_undone(rows, &stored_key))
             .await?;
     Ok(Requirements {
@@ -257,7 +259,7 @@ pub(crate) async fn put(app: &Application, rule: Rule) -> Result<(), RequestErro
         true => Command::SetEnforcingRule(Box::new(rule)),
         false => Command::SetRule(Box::new(rule)),
     };
-    match app.configurations().write(command).await? {
+    match app.store().execute(command).await? {
         Outcome::Refused => Err(too_many().into()),
         _ => Ok(()),
     }

@@ -30,7 +30,7 @@ pub async fn preview(app: &Application, pattern: &str) -> Result<RulePreview, Re
     );
     let (table, place) = (
         app.configurations().table().clone(),
-        app.configurations().may_search().await,
+        app.configurations().reads.may_search().await,
     );
     let read = app.store().read(move |rows| {
         let (mut preview, _place) = (writers(rows, &pattern, since)?, place);

@@ -17,7 +17,7 @@ use super::{plans, second_user};
 use crate::application::Application;
 use crate::configs::api_values::author_of;
 use crate::configs::request_error::RequestError;
-use crate::configs::writing::submit::exemption;
+use crate::configs::writing::rule_checks::exemption;
 use crate::request::sender::Sender;
 
 /// Refuses a plan that is less careful than one that a rule enforces. An override is added to the note of the change.
@@ -95,6 +95,8 @@ fn overridden(
         Some(reason) => Ok(override_note(&pattern, reason)),
         None => Err(app
             .configurations()
+            .writes
+            .rules
             .refuse(RuleRefusal::new(store_key(key), pattern, demand))
             .into()),
     }

@@ -23,7 +23,7 @@ pub(crate) fn restorable_secret(
 ) -> Result<Option<(VersionId, Version)>, Refusal> {
     let (id, saved) = item.row()?;
     app.store().check()?;
-    if app.configurations().has_upstream() {
+    if app.configurations().upstream.is_set() {
         return Err(SecretError::Bridge.into());
     }
     let (vault, key) = (app.configurations().vault(), table_key(&id.key));

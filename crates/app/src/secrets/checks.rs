@@ -7,6 +7,7 @@ use std::ops::Range;
 use rollcall_ai::layout::is_own_group;
 use rollcall_api_types::configurations::ContentFinding;
 use rollcall_configs::draft::{is_encrypted, table_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::secrets::{
     Expansion, SecretError, escaped_kind, is_in_cdata, newest_escaping, position, references,
 };
@@ -16,7 +17,7 @@ use rollcall_consensus::parts::secrets::{Class, VersionName};
 use rollcall_core::ConfigurationKey;
 use rollcall_runtime::executor::Executor;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::content_checks::ContentChecks;
 use crate::store::vault::Secrets;
 
 /// Refuses a configuration that cannot have secrets.
@@ -42,7 +43,7 @@ fn split_cdata(secrets: &Secrets, key: &ConfigurationKey, content: &[u8]) -> Opt
     Some((bytes.start, ContentFinding::SplitCdata { version }))
 }
 
-impl Configurations {
+impl ContentChecks {
     /// Refuses a publication with a wrong reference, and one by a recipient, who would store the values that it has read.
     pub(crate) async fn check_secrets(
         &self,
@@ -53,7 +54,7 @@ impl Configurations {
         let Action::Publish(publication) = action else {
             return Ok(());
         };
-        if !self.vault().is_in_use() || writer.standing.is_copy {
+        if !self.vault.is_in_use() || writer.standing.is_copy {
             return Ok(());
         }
         let key = table_key(&publication.key);
@@ -63,8 +64,8 @@ impl Configurations {
             .receives_secrets(&writer.standing.identity, &key, exec.now())
         {
             // It may have read at a member that is ahead of this one.
-            Box::pin(self.catch_up_with_store()).await?;
-            if self.vault().has_secrets(&key) {
+            Box::pin(self.store.catch_up()).await?;
+            if self.vault.has_secrets(&key) {
                 return Err(SecretError::RecipientWrites(key.data_id().into()).into());
             }
         }
@@ -85,15 +86,15 @@ impl Configurations {
         kind: Option<&str>,
         content: &[u8],
     ) -> Result<Vec<(Range<usize>, VersionName)>, Refusal> {
-        if !self.vault().is_in_use() || !references::has_any(content) {
+        if !self.vault.is_in_use() || !references::has_any(content) {
             return Ok(Vec::new());
         }
         // A version may just have been set at another member.
-        self.catch_up_with_store().await?;
+        self.store.catch_up().await?;
         let check = |secrets: &Secrets| Expansion::references(content, |name| secrets.check(key, name));
-        let found = match self.vault().of(key, check) {
+        let found = match self.vault.of(key, check) {
             Some(checked) => checked?,
-            None if self.vault().keys.is_empty() => Vec::new(),
+            None if self.vault.keys.is_empty() => Vec::new(),
             None => check(&Secrets::default())?,
         };
         let classes = Vec::from_iter(
@@ -107,11 +108,11 @@ impl Configurations {
         let kind = escaped_kind(key.data_id(), kind).to_owned();
         let content = content.to_vec();
         let check = move || Expansion::check_places(&kind, &content, &found, &classes).map(|()| found);
-        Ok(self.checks.take().await.run(check).await?)
+        Ok(self.places.take().await.run(check).await?)
     }
 
     fn class(&self, key: &ConfigurationKey, name: &VersionName) -> Option<Class> {
-        self.vault().of(key, |secrets| secrets.class(name))?
+        self.vault.of(key, |secrets| secrets.class(name))?
     }
 
     /// The verbatim versions that a content names, each once.
@@ -148,9 +149,9 @@ impl Configurations {
             })
         };
         let warning = |secrets: &Secrets| older(secrets).or_else(|| split_cdata(secrets, key, content));
-        let (offset, finding) = match self.vault().of(key, warning) {
+        let (offset, finding) = match self.vault.of(key, warning) {
             Some(warning) => warning?,
-            None if self.vault().keys.is_empty() => {
+            None if self.vault.keys.is_empty() => {
                 let first = references::find(content).next()?;
                 (first.bytes.start, ContentFinding::NoEncryptionKeys)
             }

@@ -83,7 +83,7 @@ async fn prepare_release(configurations: &Configurations, key: &ConfigurationKey
     if !vault.awaits(key, release.version) {
         return false;
     }
-    match configurations.texts().read(release.version).await {
+    match configurations.texts.read(release.version).await {
         Ok(content) => content.is_some_and(|content| vault.prepare(key, release, &content)),
         Err(error) => {
             warn!(configuration = %key, %error, "a content with secrets cannot be read; the next query tries again");

@@ -61,7 +61,7 @@ impl Listener<'_> {
         match configurations.table().release(key, self.reader) {
             Some(release) => !said.is_some_and(|said| spells(said, release.md5)) && !self.is_withheld(key),
             // A content that is only on the former server, or only at the clients, has not changed.
-            None => said != Some("") && configurations.check_not_awaited(key).is_ok(),
+            None => said != Some("") && configurations.copies.check_not_awaited(key).is_ok(),
         }
     }
 

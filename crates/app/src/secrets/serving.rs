@@ -41,7 +41,7 @@ impl ServedContent {
     /// Appends `text` as a JSON string. The values of secrets never enter the cache.
     pub fn write_text(&self, app: &Application, out: &mut Document) {
         if !self.has_secrets
-            && let Some(escaped) = app.configurations().texts().escaped(self.release.version)
+            && let Some(escaped) = app.configurations().texts.escaped(self.release.version)
         {
             out.escaped_string(escaped);
         } else {

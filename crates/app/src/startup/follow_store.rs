@@ -36,7 +36,10 @@ pub fn follow_store(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
-        configurations.set_census(Arc::new(rules::census::Census(app.clone())));
+        configurations
+            .writes
+            .rules
+            .set_census(Arc::new(rules::census::Census(app.clone())));
         let (mut until_caught_up, mut last_update) = (Some(failure), 0);
         while let Some(update) = changes.next().await {
             let if_first = until_caught_up.take_if(|_| update == Update::Complete);

@@ -70,7 +70,7 @@ impl Capacity {
         let configurations = app.configurations();
         Capacity {
             limits: limits(app, n_webhooks),
-            history_used: history_bytes as f64 / configurations.history_budget().max(1) as f64,
+            history_used: history_bytes as f64 / configurations.history.budget.max(1) as f64,
             lacking_bytes: app.store().lacking_disk_bytes(),
         }
     }

@@ -161,12 +161,18 @@ fn held_webhooks(reports: &Reports<'_>) -> Vec<Problem> {
 
 /// Each reader of configurations meets this one.
 fn awaited_import(reports: &Reports<'_>) -> Vec<Problem> {
-    let is_awaited = reports.asked.app.configurations().check_imported().is_err();
+    let is_awaited = reports
+        .asked
+        .app
+        .configurations()
+        .copies
+        .check_imported()
+        .is_err();
     Vec::from_iter(is_awaited.then(|| Problem::new(ProblemKind::AwaitsImport)))
 }
 
 fn missing_configurations(reports: &Reports<'_>) -> Vec<Problem> {
-    let missing = reports.asked.app.configurations().missing().into_iter();
+    let missing = reports.asked.app.configurations().copies.missing().into_iter();
     let shown = missing.filter(|(key, _)| is_wanted(reports.asked, key));
     let problems = shown.map(|(key, since)| Problem {
         subject: Some(names::configuration_name(&key)),

@@ -83,6 +83,7 @@ pub(super) fn of_shared_data(
     counts.overrides = Overrides { node, sender, now }.all(within, None).count();
     counts.configurations = app
         .configurations()
+        .reads
         .count(scope, within.namespace.as_deref())
         .configurations;
     SharedData {

@@ -39,9 +39,6 @@ pub struct Owner {
 /// A stored baseline.
 pub type Row = (Key, Baseline, Owner);
 
-/// The level of [`Command::SetOwned`].
-pub const OWNERS_LEVEL: u8 = 7;
-
 /// A change of baselines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {

@@ -171,7 +171,6 @@ pub(crate) fn forms() -> Vec<(&'static str, Vec<u8>)> {
         approval(6, Effect::Rollout(start(in_steps()))),
         rollouts::Command::Forget(RowName::Set(7), 7).into(),
     ] {
-        assert_eq!(command.level(), change_sets::LEVEL);
         forms.push(("command", postcard::to_vec(&command).unwrap()));
         forms.push(("outcome", postcard::to_vec(&store.write(command)).unwrap()));
     }
@@ -216,7 +215,6 @@ fn a_set_of_one_file_has_no_row_and_that_of_several_goes_after_its_history() {
         ..edit(name, base, None)
     };
     let single = set([later("a", 1)]);
-    assert!(single.level() < change_sets::LEVEL);
     store.write(single);
     let versions =
         |store: &Store| [1, 2, 3, 5].map(|version| change_sets::versions(&store.0, version).unwrap());

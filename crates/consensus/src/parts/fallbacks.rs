@@ -9,8 +9,6 @@ use smol_str::SmolStr;
 use crate::parts::table_numbers::FALLBACKS;
 use crate::tables::{RowChange, Tables, encode};
 
-/// The level of the commands.
-pub const LEVEL: u8 = 7;
 /// Largest number of rules. All members must decide alike, so another number needs a new command.
 pub const MAX_RULES: usize = 1000;
 
@@ -126,7 +124,6 @@ mod tests {
     #[test]
     fn what_is_stored_never_changes() {
         let command = parts::Command::from(set(5));
-        assert_eq!(command.level(), 7);
         assert_eq!(
             encode(&command).unwrap(),
             b"\x0a\x00\x01n\x00\x01\x015\x01\x01d\x01\x01G\x02"

@@ -9,9 +9,6 @@ use crate::parts::instances::{Command, Key, OF_COPY, Versioned};
 use crate::parts::table_numbers::MIRRORED_INSTANCES;
 use crate::tables::{ReadRows, RowsError, full_key};
 
-/// The level of the members that keep the copy.
-pub const LEVEL: u8 = 11;
-
 /// The command that writes the copy of an instance.
 pub fn put(key: Key, value: Vec<u8>) -> Command {
     Command::PutIf {
@@ -64,9 +61,8 @@ mod tests {
             value: vec![7],
         };
         let mut rows = MemoryRows::new();
-        let mut apply = |version, command, level| {
+        let mut apply = |version, command| {
             let command = parts::Command::Instances(command);
-            assert_eq!(command.level(), level);
             command.apply(&mut Tables::new(&mut rows, version));
             (Vec::from_iter(rows.clone()), all(&rows).unwrap().len())
         };
@@ -77,11 +73,11 @@ mod tests {
             )
         };
         let (instance, copy) = (row(1, [1, 1, 7]), row(24, [2, 1, 8]));
-        assert_eq!(apply(1, ordinary, 1), (vec![instance.clone()], 0));
+        assert_eq!(apply(1, ordinary), (vec![instance.clone()], 0));
         assert_eq!(
-            apply(2, put(key.clone(), vec![8]), 11),
+            apply(2, put(key.clone(), vec![8])),
             (vec![instance.clone(), copy], 1)
         );
-        assert_eq!(apply(3, delete(key), 11), (vec![instance], 0));
+        assert_eq!(apply(3, delete(key)), (vec![instance], 0));
     }
 }

@@ -28,6 +28,7 @@ pub mod webhooks;
 use serde::{Deserialize, Serialize};
 
 pub use self::table_numbers::Part;
+use crate::command_levels::OLDEST;
 use crate::tables::{RowChange, Tables};
 
 /// A change that a client wants.
@@ -185,121 +186,90 @@ impl PartCommand for proposals::ClosedCommand {
     }
 }
 
-fn level_of_users(command: &users::Command) -> u8 {
-    match command {
-        users::Command::Add(_)
-        | users::Command::Remove(_)
-        | users::Command::Edit(..)
-        | users::Command::FirstAdministrator(_)
-        | users::Command::RotateKey(_)
-        | users::Command::Restore(_) => match command.is_about_providers() {
-            _ if command.grants_secrets() => 6,
-            true => 5,
-            false => 1,
-        },
-        users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
-        users::Command::Bind { .. } => 6,
-        users::Command::Reinstate(_) => 12,
-    }
-}
-
-fn level_of_proposals(command: &proposals::Command) -> u8 {
-    use configurations::change_sets::LEVEL as SET_LEVEL;
-    match command {
-        proposals::Command::Open { proposal, .. } if proposal.files.len() > 1 => SET_LEVEL,
-        proposals::Command::Approve(_, effect, _) if effect.edits().len() > 1 => SET_LEVEL,
-        proposals::Command::Approve(_, proposals::Effect::Rollout(_), _) => 6,
-        proposals::Command::Open { .. }
-        | proposals::Command::Dismiss(..)
-        | proposals::Command::Approve(..) => 5,
-    }
-}
-
 // The matches here name each command, so that a new one does not compile until both questions are answered for it.
 impl Command {
-    /// The level that every member must know before the command may be written. Levels up to that of the previous release hold
-    /// nothing back.
+    /// The level that every member must know before the command may be written. All members know the commands of the previous release.
     pub fn level(&self) -> u8 {
         use configurations::Command as Plain;
-        use configurations::change_sets::LEVEL as SET_LEVEL;
+        use proposals::ClosedCommand as Closed;
         match self {
-            Command::Instances(command) => match command {
-                instances::Command::PutIf {
-                    expected: Some(instances::OF_COPY),
-                    ..
-                }
-                | instances::Command::DeleteIf {
-                    expected: instances::OF_COPY,
-                    ..
-                } => mirrored_instances::LEVEL,
+            Command::ClosedProposals(Closed::DropTexts(_) | Closed::OpenWithinShare(..)) => {
+                proposals::closed::SIZES_LEVEL
+            }
+            Command::Notices(notices::Command::RemoveBefore(_)) => notices::LEVEL,
+            Command::Restores(restores::Command::Note(_)) => restores::LEVEL,
+            Command::If(..) => conditions::LEVEL,
+            Command::Instances(
                 instances::Command::Put { .. }
                 | instances::Command::PutIf { .. }
                 | instances::Command::Delete { .. }
-                | instances::Command::DeleteIf { .. } => 1,
-            },
-            Command::Configurations(command) => match command {
-                Plain::Together(..) => SET_LEVEL,
-                _ if command.changes_reserved() => configurations::reserved::LEVEL,
-                Plain::Publish(..) | Plain::Remove(..) | Plain::Promote(..) | Plain::Complete => 1,
-                Plain::Edit(_) => 2,
-                Plain::Batch(..) | Plain::BatchWithInstances(..) => 5,
-                Plain::SetRule(_) | Plain::RemoveRule(_) => 5,
-                Plain::RuledBatch(..) | Plain::SetEnforcingRule(_) => 6,
-                Plain::Evict(_) => configurations::EVICTION_LEVEL,
-                Plain::Mark(_) => configurations::MARK_LEVEL,
-            },
-            Command::Users(command) => level_of_users(command),
-            Command::Webhooks(command) => match command {
+                | instances::Command::DeleteIf { .. },
+            )
+            | Command::Configurations(
+                Plain::Publish(..)
+                | Plain::Remove(..)
+                | Plain::Promote(..)
+                | Plain::Complete
+                | Plain::Edit(_)
+                | Plain::Batch(..)
+                | Plain::BatchWithInstances(..)
+                | Plain::SetRule(_)
+                | Plain::RemoveRule(_)
+                | Plain::RuledBatch(..)
+                | Plain::SetEnforcingRule(_)
+                | Plain::Evict(_)
+                | Plain::Mark(_)
+                | Plain::Together(..),
+            )
+            | Command::Users(
+                users::Command::Add(_)
+                | users::Command::Remove(_)
+                | users::Command::Edit(..)
+                | users::Command::FirstAdministrator(_)
+                | users::Command::RotateKey(_)
+                | users::Command::Restore(_)
+                | users::Command::Link(..)
+                | users::Command::PutMachine { .. }
+                | users::Command::Bind { .. }
+                | users::Command::Reinstate(_),
+            )
+            | Command::Webhooks(
                 webhooks::Command::Put { .. }
                 | webhooks::Command::Remove(_)
                 | webhooks::Command::Collect(_)
                 | webhooks::Command::Settle { .. }
-                | webhooks::Command::Expire { .. } => 3,
-                webhooks::Command::Skip { .. } => 4,
-            },
-            Command::Rollouts(command) => match command {
-                rollouts::Command::Start(start, _) if start.edits.len() > 1 => SET_LEVEL,
-                rollouts::Command::Forget(rollouts::RowName::Set(_), _) => SET_LEVEL,
-                rollouts::Command::Start(..) => 6,
-                rollouts::Command::Forget(..) => 5,
-                rollouts::Command::Update(update) => match update.effect {
-                    rollouts::Effect::None
-                    | rollouts::Effect::Widen(_)
-                    | rollouts::Effect::Promote
-                    | rollouts::Effect::Withdraw => 5,
-                },
-            },
-            Command::Proposals(command) => level_of_proposals(command),
-            Command::Bridge(command) => match command {
-                bridge::Command::Set { .. } | bridge::Command::Copy(_) => 5,
-                bridge::Command::Mark(_) | bridge::Command::MarkInstances(_) | bridge::Command::Count(_) => 6,
-            },
-            Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => {
-                level_of_proposals(command).max(6)
-            }
-            Command::ClosedProposals(proposals::ClosedCommand::Forget(_)) => 6,
-            Command::ClosedProposals(
-                proposals::ClosedCommand::DropTexts(_) | proposals::ClosedCommand::OpenWithinShare(..),
-            ) => proposals::closed::SIZES_LEVEL,
-            Command::Notices(notices::Command::RemoveBefore(_)) => notices::LEVEL,
-            Command::Baselines(baselines::Command::Set { .. }) => 6,
-            Command::Baselines(baselines::Command::SetOwned { .. }) => baselines::OWNERS_LEVEL,
-            Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_)) => {
-                fallbacks::LEVEL
-            }
-            Command::Sites(sites::Command::Set(..) | sites::Command::Remove(_)) => sites::LEVEL,
-            Command::Restores(restores::Command::Note(_)) => restores::LEVEL,
-            Command::If(..) => conditions::LEVEL,
-            Command::Secrets(command) => match command {
+                | webhooks::Command::Expire { .. }
+                | webhooks::Command::Skip { .. },
+            )
+            | Command::Rollouts(
+                rollouts::Command::Start(..) | rollouts::Command::Update(_) | rollouts::Command::Forget(..),
+            )
+            | Command::Proposals(
+                proposals::Command::Open { .. }
+                | proposals::Command::Dismiss(..)
+                | proposals::Command::Approve(..),
+            )
+            | Command::ClosedProposals(Closed::Keep(..) | Closed::Forget(_))
+            | Command::Bridge(
+                bridge::Command::Set { .. }
+                | bridge::Command::Copy(_)
+                | bridge::Command::Mark(_)
+                | bridge::Command::MarkInstances(_)
+                | bridge::Command::Count(_),
+            )
+            | Command::Baselines(baselines::Command::Set { .. } | baselines::Command::SetOwned { .. })
+            | Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_))
+            | Command::Sites(sites::Command::Set(..) | sites::Command::Remove(_))
+            | Command::Secrets(
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)
                 | secrets::Command::Reencrypt(_)
-                | secrets::Command::Restore(..) => 6,
-                secrets::Command::AddWithClass(..) | secrets::Command::RestoreWithClass(..) => 7,
-                secrets::Command::AddWithEscaping(..) | secrets::Command::RestoreWithEscaping(..) => {
-                    secrets::ESCAPING_LEVEL
-                }
-            },
+                | secrets::Command::Restore(..)
+                | secrets::Command::AddWithClass(..)
+                | secrets::Command::RestoreWithClass(..)
+                | secrets::Command::AddWithEscaping(..)
+                | secrets::Command::RestoreWithEscaping(..),
+            ) => OLDEST,
         }
     }
 

@@ -13,8 +13,6 @@ use crate::parts::fallbacks;
 use crate::parts::table_numbers::{FALLBACKS, SITES};
 use crate::tables::{RowChange, Tables, encode};
 
-/// The level of the commands.
-pub const LEVEL: u8 = 9;
 /// Largest number of sites. All members must decide alike, so another number needs a new command.
 pub const MAX_SITES: usize = 8;
 
@@ -210,7 +208,6 @@ mod tests {
     fn what_is_stored_never_changes() {
         let setting = parts::Command::from(Command::Set("w".into(), Box::new(site(7, &["p"]))));
         let removal = parts::Command::from(Command::Remove("w".into()));
-        assert_eq!([setting.level(), removal.level()], [9, 9]);
         assert_eq!(
             encode(&setting).unwrap(),
             b"\x0b\x00\x01w\x07\x00\x01\x01u\x01\x01p\x01\x06secret\x01\x03pem"

@@ -63,7 +63,7 @@ pub(super) async fn list(
         params.namespace(),
         NameFilter::read(params, given(params, field), "blur")?,
     );
-    let caught_up = app.configurations().catch_up().await;
+    let caught_up = app.configurations().reads.catch_up().await;
     let mut all = artifacts::list(app, params.sender(), (kind, namespace), &|name| {
         filter.matches(name)
     })?;

@@ -91,7 +91,8 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
     let word = |is_so| if is_so { "true" } else { "false" };
     let days = app
         .configurations()
-        .history_life()
+        .history
+        .life
         .as_secs()
         .div_ceil(86_400)
         .to_string();

@@ -54,7 +54,7 @@ pub(crate) async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
     let shown = Shown {
         key: &key,
         release: &release,
-        text: Some(configurations.text(release.version).await?),
+        text: Some(configurations.texts.text(release.version).await?),
         has_md5: true,
     };
     if api == Api::V3 {
@@ -97,6 +97,7 @@ async fn get_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 pub(crate) async fn stop(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, key) = (app.exec(), key(&as_read(params))?);
     app.configurations()
+        .writes
         .remove(&key, ReleaseKey::Beta, author(params), exec)
         .await?;
     Ok(match params.api() {
@@ -117,6 +118,7 @@ async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     };
     let is_promoted = app
         .configurations()
+        .writes
         .promote(&key, which, author(params), exec)
         .await?;
     match is_promoted {

@@ -60,14 +60,14 @@ async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(&as_read(params))?, params.api());
     let ((no, size), wanted_app) = (page(params, PAGE)?, params.get("appName"));
     let configurations = app.configurations();
-    let mut numbers = configurations.history(&key).await?;
+    let mut numbers = configurations.history.numbers(&key).await?;
     if let Some(wanted) = wanted_app {
-        let mut entries = configurations.entries(numbers).await?;
+        let mut entries = configurations.history.entries(numbers).await?;
         entries.retain(|(_, entry)| entry.release.attributes.app.as_deref() == Some(wanted));
         numbers = entries.into_iter().map(|(number, _)| number).collect();
     }
     let numbers_here = paging::slice(&numbers, no, size).to_vec();
-    let entries = configurations.entries(numbers_here).await?;
+    let entries = configurations.history.entries(numbers_here).await?;
     Ok(Reply::data(api, |out| {
         write_page(out, numbers.len(), no, size, &entries, |out, (number, entry)| {
             write(out, api, *number, entry, None);
@@ -97,7 +97,7 @@ async fn previous(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     if known != key {
         return Err(of_another());
     }
-    match configurations.history(&key).await?.first() {
+    match configurations.history.numbers(&key).await?.first() {
         Some(newest) => reply_with(app, params, &key, *newest).await,
         None => none(params.api()),
     }
@@ -110,7 +110,7 @@ async fn previous(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 async fn both_texts(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, nid) = (key(&as_read(params))?, number(params, "nid")?);
     let configurations = app.configurations();
-    let Some((_, entry)) = configurations.entries(vec![nid]).await?.pop() else {
+    let Some((_, entry)) = configurations.history.entries(vec![nid]).await?.pop() else {
         return none(params.api());
     };
     check_key(&entry, &key)?;
@@ -151,7 +151,7 @@ async fn both_texts(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     ] {
         json::member(&mut data, name);
         match release {
-            Some(release) => data.string(configurations.text(release.version).await?),
+            Some(release) => data.string(configurations.texts.text(release.version).await?),
             None => data.extend_from_slice(missing.as_bytes()),
         }
     }
@@ -167,13 +167,14 @@ async fn after(
     nid: u64,
 ) -> Result<Option<Release>, HttpFailure> {
     let newer: Vec<u64> = configurations
-        .history(key)
+        .history
+        .numbers(key)
         .await?
         .into_iter()
         .take_while(|number| *number > nid)
         .collect();
     for number in newer.into_iter().rev() {
-        let next = configurations.entries(vec![number]).await?.pop();
+        let next = configurations.history.entries(vec![number]).await?.pop();
         if let Some((_, next)) = next.filter(|(_, next)| next.which == entry.which) {
             return Ok(Some(next.release));
         }
@@ -224,6 +225,7 @@ async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
     if !app
         .configurations()
+        .writes
         .undo(&key, author(params), app.exec())
         .await?
     {
@@ -240,11 +242,11 @@ async fn reply_with(
     number: u64,
 ) -> Result<Reply, HttpFailure> {
     let configurations = app.configurations();
-    let Some((_, entry)) = configurations.entries(vec![number]).await?.pop() else {
+    let Some((_, entry)) = configurations.history.entries(vec![number]).await?.pop() else {
         return none(params.api());
     };
     check_key(&entry, key)?;
-    let text = configurations.text(entry.release.version).await?;
+    let text = configurations.texts.text(entry.release.version).await?;
     Ok(Reply::data(params.api(), |out| {
         write(out, params.api(), number, &entry, Some(text));
     }))

@@ -113,7 +113,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let mut known: Vec<Known<'_>> = texts.into_iter().map(Known::read).collect::<Result<_, _>>()?;
     params.sender().keep_allowed(&mut known, |known| &known.key)?;
     let configurations = app.configurations();
-    configurations.check_imported()?;
+    configurations.copies.check_imported()?;
     let reader = reader(params)?;
     let listener = Listener {
         app: app.application(),
@@ -186,6 +186,7 @@ async fn changed_of<'a, 'b>(known: &'a [Known<'b>], listener: Listener<'_>) -> V
         .filter_map(|known| Some((known.key.clone(), read_md5(&known.md5)?)));
     let (configurations, now) = (listener.app.configurations(), listener.app.executor().now());
     let kept = configurations
+        .copies
         .copies_to_keep(copies.collect(), listener.reader, now)
         .await;
     changed.retain(|known| !kept.contains(&known.key));

@@ -27,7 +27,12 @@ async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         tags: params.exact("configTags").map(SmolStr::new),
         author: author(params),
     };
-    match app.configurations().change_metadata(&key, change, exec).await? {
+    match app
+        .configurations()
+        .writes
+        .change_metadata(&key, change, exec)
+        .await?
+    {
         true => Ok(Reply::value(params.api(), &true)),
         false => Err(missing(params.api())),
     }

@@ -228,14 +228,14 @@ impl Wanted {
             return Ok(self.find_in_table(app, namespace, positions).await);
         }
         // Wait before the list is made, so that a waiting search takes no memory.
-        let place = app.configurations().may_search().await;
+        let place = app.configurations().reads.may_search().await;
         let found = self.find_in_table(app, namespace, ALL).await;
         let matches = move |of: &str| {
             // The search goes on when its caller has gone, so the search owns the place.
             let _place = &place;
             text.matches(of)
         };
-        let all = app.configurations().with_text(found.items, matches).await?;
+        let all = app.configurations().reads.with_text(found.items, matches).await?;
         Ok(cut(all, positions))
     }
 }
@@ -383,7 +383,7 @@ async fn reply_with_texts(
     limits.check(Limit::Message, usize::try_from(n_bytes).unwrap_or(usize::MAX))?;
     let mut shown: Vec<(&ConfigurationKey, &Arc<Release>, Bytes)> = Vec::with_capacity(page.len());
     for (key, release) in page {
-        let text = app.configurations().text(release.version).await?;
+        let text = app.configurations().texts.text(release.version).await?;
         shown.push((key, release, text));
     }
     let mut out = Document::default();

@@ -134,8 +134,8 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 
 async fn find(app: &HttpApp, params: &Params, reader: &Reader) -> Result<ServedContent, HttpFailure> {
     let key = key(params)?;
-    let found = match app.configurations().find_now(&key, reader) {
-        None => app.configurations().find(&key, reader).await?,
+    let found = match app.configurations().reads.find_now(&key, reader) {
+        None => app.configurations().reads.find(&key, reader).await?,
         found => found,
     };
     let sender = params.sender();
@@ -195,7 +195,7 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 /// 404 when there is no such configuration. v1 and consoles get an empty answer instead.
 async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(params)?, params.api());
-    let found = app.configurations().find(&key, &Reader::default()).await?;
+    let found = app.configurations().reads.find(&key, &Reader::default()).await?;
     let Some(found) = found else {
         return match api {
             Api::V1 => Ok(Reply::Whole(Response::default())),
@@ -223,7 +223,7 @@ async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// As [`get_v1`], but a missing configuration has no data.
 async fn detail_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
-    let found = app.configurations().find(&key, &Reader::default()).await?;
+    let found = app.configurations().reads.find(&key, &Reader::default()).await?;
     Ok(Reply::core_data(Api::V1, |out| match found {
         Some(found) => {
             let mut fields = Document::default();
@@ -296,7 +296,7 @@ async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             "Param 'beta' needs '{BETA_IPS}', or the content would go to everybody."
         )));
     }
-    app.configurations().publish(draft, app.exec()).await?;
+    app.configurations().writes.publish(draft, app.exec()).await?;
     Ok(Reply::value(params.api(), &true))
 }
 
@@ -341,6 +341,7 @@ async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 async fn remove(app: &HttpApp, params: &Params, which: ReleaseKey) -> Result<Reply, HttpFailure> {
     let key = key(&as_read(params))?;
     app.configurations()
+        .writes
         .remove(&key, which, author(params), app.exec())
         .await?;
     Ok(Reply::value(params.api(), &true))
@@ -359,6 +360,7 @@ async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
     for key in keys {
         let removing = app
             .configurations()
+            .writes
             .remove(&key, which.clone(), author.clone(), exec);
         let (removed, changed) = Target::around(
             vec![Target::Configuration(key.clone())],

@@ -43,7 +43,7 @@ pub(crate) fn nearest_address(parts: &Parts) -> IpAddr {
 }
 
 /// True when a request has a header that proxies add, or comes from another machine, as a PROXY header may say.
-pub(crate) fn is_forwarded(parts: &Parts) -> bool {
+pub fn is_forwarded(parts: &Parts) -> bool {
     let is_of_proxy =
         |name: &str| name.starts_with("x-forwarded-") || matches!(name, "forwarded" | "x-real-ip" | "via");
     parts.headers.keys().any(|name| is_of_proxy(name.as_str()))

@@ -86,7 +86,7 @@ impl BrowserPolicy {
 
     /// The name under which a browser has found this node, if the author of a page may have let it lead here. Such a request needs
     /// credentials, unless everybody may know its subject. Applications may use any name.
-    pub(crate) fn rebound_name<'a>(&self, parts: &'a Parts, subject: Option<Subject<'_>>) -> Option<&'a str> {
+    pub fn rebound_name<'a>(&self, parts: &'a Parts, subject: Option<Subject<'_>>) -> Option<&'a str> {
         if !is_browser(&parts.headers)
             || subject == Some(Subject::Public)
             || self.allowed_origin(&parts.headers).is_some()
@@ -168,7 +168,7 @@ pub(crate) fn is_preflight(method: &Method, headers: &HeaderMap) -> bool {
 }
 
 /// The refusal of a request with a [`BrowserPolicy::rebound_name`].
-pub(crate) fn rebinding_refusal(host: &str) -> HttpFailure {
+pub fn rebinding_refusal(host: &str) -> HttpFailure {
     refusal(format!(
         "a browser without credentials may not call this node {host}, which could be DNS rebinding: sign in, use localhost or \
          the IP address, or add the origin, such as http://{host}, to the setting allowed_origins"

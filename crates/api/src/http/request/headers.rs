@@ -26,7 +26,7 @@ pub fn content_type(headers: &HeaderMap) -> Result<Option<&str>, HttpFailure> {
 }
 
 /// True when `Accept-Encoding` allows gzip.
-pub(crate) fn takes_gzip(request: &HeaderMap) -> bool {
+pub fn takes_gzip(request: &HeaderMap) -> bool {
     let is_above_zero = |weight: &[u8]| match weight.trim_ascii() {
         [b'q' | b'Q', b'=', number @ ..] => String::from_utf8_lossy(number)
             .parse()

@@ -29,7 +29,7 @@ const LATER_TRUE: &[&str] = &["true", "on", "yes", "1"];
 const RECORDED: [&str; 2] = ["weight", "udpPort"];
 
 /// Largest number of changes in one entry of the audit log.
-pub(crate) const NOTED_CHANGES: usize = 200;
+pub const NOTED_CHANGES: usize = 200;
 
 /// Decoded parameters, the query first, with the rules of this kind of request.
 #[derive(Clone, Debug, Default)]

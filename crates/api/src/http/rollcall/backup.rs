@@ -66,7 +66,7 @@ async fn begin(app: &HttpApp, wanted: SavedUsers) -> Result<Backup, HttpFailure>
 }
 
 /// The lines of a backup, which are made while the caller reads.
-pub(crate) fn body(backup: Backup) -> Body {
+pub fn body(backup: Backup) -> Body {
     let parts = stream::try_unfold(backup, |mut backup| async move {
         match backup.next_part().await {
             Ok(part) => Ok(part.map(|part| (part, backup))),

@@ -1,6 +1,10 @@
 //! Tests of requests that a node accepts or refuses because of its state, of switches, or of overload.
 
+use std::sync::Arc;
+
 use http::header::RETRY_AFTER;
+use rollcall_node::{Node, NodeConfig};
+use rollcall_platform::clock::Clock;
 
 use super::*;
 

@@ -1,5 +1,6 @@
 //! Tests of requests with an unusual form or size.
 
+use http::HeaderValue;
 use rollcall_net::listen::long_queries::QueryTail;
 
 use super::*;

@@ -40,6 +40,7 @@ pub(crate) async fn restore(app: &Application, draft: Draft) -> Result<(), Refus
     let key = ConfigurationKey::new(&draft.namespace, &draft.group, &draft.data_id);
     let edits = vec![edit(key, None, Some(draft.text))];
     app.configurations()
+        .writes
         .write_batch(edits, Vec::new(), &draft.author, app.executor())
         .await
 }

@@ -21,7 +21,8 @@ const MAX_SKILL_BYTES: u64 = 512 << 20;
 /// Refuses each write during a bridge, which Nacos 2 could not take.
 pub(super) fn check_writable(app: &Application) -> Result<(), Refusal> {
     app.configurations()
-        .check_no_upstream("a change of a prompt or a skill")
+        .upstream
+        .check_none("a change of a prompt or a skill")
 }
 
 /// Makes a change. Returns the version that it has added or submitted.
@@ -102,6 +103,7 @@ async fn attempt(
     }
     edits.extend(copy);
     app.configurations()
+        .writes
         .write_batch(edits, Vec::new(), &writer, app.executor())
         .await?;
     Ok(version)

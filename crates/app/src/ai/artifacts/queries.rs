@@ -54,12 +54,13 @@ pub async fn serve(
     {
         return Ok(served);
     }
-    Box::pin(app.configurations().catch_up()).await?;
+    Box::pin(app.configurations().reads.catch_up()).await?;
     let (manifest, _) = stored::manifest(app, id).await?;
     if manifest.versions.is_empty() && !wanted.md5.is_empty() {
         // After the loss of the store, the caller may have the last copy.
         let lost = app
             .configurations()
+            .copies
             .lost(vec![id.manifest()], app.executor().now());
         if !Box::pin(lost).await?.is_empty() {
             return Err(Refusal::Missing.into());
@@ -84,7 +85,7 @@ pub async fn inspect(
     id: &ArtifactId,
 ) -> Result<Arc<Manifest>, ArtifactError> {
     sender.check(subject(id))?;
-    let caught_up = app.configurations().catch_up().await;
+    let caught_up = app.configurations().reads.catch_up().await;
     let (manifest, _) = stored::manifest(app, id).await?;
     if manifest.versions.is_empty() {
         caught_up?;
@@ -107,7 +108,7 @@ pub async fn inspect_version(
         None => manifest.shown(),
     };
     let Some(version) = found.cloned() else {
-        app.configurations().catch_up().await?;
+        app.configurations().reads.catch_up().await?;
         let name = clipped(named.unwrap_or_default());
         return Err(ArtifactError::of(id, Refused::NoVersionOrLabel(name.into())));
     };

@@ -34,6 +34,7 @@ async fn made_of(
     let read = async {
         let reading = app
             .configurations()
+            .history
             .read_rows(move |rows| Ok(part::text(rows, revision)?.and_then(|text| make(&text))));
         Box::pin(reading)
             .await?
@@ -56,7 +57,7 @@ pub async fn manifest(app: &Application, id: &ArtifactId) -> Result<(Arc<Manifes
         match made_of(app, (&key, release.version), parse).await {
             Ok(Cached::Manifest(manifest)) => return Ok((manifest, release.version)),
             // No former text is kept, so a change that the store has applied in this moment has taken it away.
-            Ok(_) | Err(ArtifactError::Damaged(_)) => Box::pin(app.configurations().catch_up()).await?,
+            Ok(_) | Err(ArtifactError::Damaged(_)) => Box::pin(app.configurations().reads.catch_up()).await?,
             Err(error) => return Err(error),
         }
         if app

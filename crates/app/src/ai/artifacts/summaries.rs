@@ -72,7 +72,7 @@ pub async fn publish_prompt(
     let variables = match body.variables {
         Some(variables) => variables,
         None => {
-            app.configurations().catch_up().await?;
+            app.configurations().reads.catch_up().await?;
             let (manifest, _) = stored::manifest(app, id).await?;
             // A repeated publication must not become another content through the variables of a later version.
             let named = body.version.as_deref().and_then(|name| manifest.version(name));

@@ -11,10 +11,10 @@ use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_node::Subject;
 use vec1::Vec1;
 
-use crate::configs::Configurations;
+use super::ChangeSets;
 use crate::configs::api_values::key_of;
 use crate::configs::request_error::{RequestError, check_readable};
-use crate::configs::writing::edit::Editor;
+use crate::configs::writing::submit::CheckedEdit;
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
@@ -80,12 +80,14 @@ pub(crate) fn check_writable(sender: &Sender, keys: &[ConfigurationKey]) -> Resu
     }
 }
 
-impl Configurations {
+impl ChangeSets<'_> {
     /// Refuses a set with files whose present version is not this one, and names them all.
-    pub(crate) async fn check_versions(&self, bases: &[(ConfigurationKey, u64)]) -> Result<(), RequestError> {
+    pub(super) async fn check_versions(self, bases: &[(ConfigurationKey, u64)]) -> Result<(), RequestError> {
         let changed = || {
             let version = |key| {
-                self.table
+                self.editor
+                    .configurations
+                    .table
                     .releases(key)
                     .formal()
                     .map_or(0, |formal| formal.version)
@@ -95,7 +97,7 @@ impl Configurations {
         };
         // The author may have read at a member that is ahead of this one.
         if !changed().is_empty() {
-            self.store.catch_up().await?;
+            self.editor.configurations.store.catch_up().await?;
         }
         match changed() {
             names if names.is_empty() => Ok(()),
@@ -112,10 +114,19 @@ impl Configurations {
     }
 
     /// Refuses what can be changed only file by file.
-    pub(super) fn check_fit_for_set(&self, keys: &[ConfigurationKey]) -> Result<(), RequestError> {
-        self.check_no_upstream("a change of several files as one")?;
+    fn check_fit_for_set(self, keys: &[ConfigurationKey]) -> Result<(), RequestError> {
+        self.editor
+            .configurations
+            .upstream
+            .check_none("a change of several files as one")?;
         for key in keys {
-            let formal = self.table.releases(key).formal().map(|it| it.attributes.clone());
+            let formal = self
+                .editor
+                .configurations
+                .table
+                .releases(key)
+                .formal()
+                .map(|it| it.attributes.clone());
             let what = if is_own_group(key.group()) {
                 "belongs to an MCP server or an agent"
             } else if is_encrypted(key.data_id(), &formal.unwrap_or_default()) {
@@ -131,17 +142,24 @@ impl Configurations {
         }
         Ok(())
     }
-}
 
-impl Editor<'_> {
-    /// Checks each change as its publication or removal would, and returns them without making them. `keys` are the
-    /// [`readable_keys`] of the items.
-    pub(crate) async fn prepare_set(
+    /// The edits of a set, for a proposal or a rollout. `keys` are the [`readable_keys`] of the items.
+    pub(crate) async fn prepare(
         self,
         keys: &[ConfigurationKey],
         items: Vec<ChangeItem>,
         note: Option<String>,
     ) -> Result<Vec1<Edit>, RequestError> {
+        Ok(self.checked(keys, items, note).await?.mapped(Edit::from))
+    }
+
+    /// Checks each change as its publication or removal would, and returns them without making them.
+    pub(super) async fn checked(
+        self,
+        keys: &[ConfigurationKey],
+        items: Vec<ChangeItem>,
+        note: Option<String>,
+    ) -> Result<Vec1<CheckedEdit>, RequestError> {
         if keys.len() > 1 {
             self.check_several(keys, &items).await?;
         }
@@ -179,11 +197,15 @@ impl Editor<'_> {
             .iter()
             .cloned()
             .zip(items.iter().map(|item| item.base_version.0));
-        self.configurations.check_versions(&Vec::from_iter(bases)).await?;
-        self.configurations.check_fit_for_set(keys)?;
+        self.check_versions(&Vec::from_iter(bases)).await?;
+        self.check_fit_for_set(keys)?;
         if let n_new @ 1.. = items.iter().filter(|item| item.base_version.0 == 0).count() {
-            let n_all = self.configurations.table.n_stored() + n_new;
-            self.exec.node().limits().check(Limit::Configurations, n_all)?;
+            let n_all = self.editor.configurations.table.n_stored() + n_new;
+            self.editor
+                .exec
+                .node()
+                .limits()
+                .check(Limit::Configurations, n_all)?;
         }
         Ok(())
     }
@@ -193,11 +215,11 @@ impl Editor<'_> {
         name: &Name,
         item: ChangeItem,
         note: Option<String>,
-    ) -> Result<Edit, RequestError> {
+    ) -> Result<CheckedEdit, RequestError> {
         let base_version = item.base_version;
         match item.into_publication(note.clone())? {
-            Some(body) => self.prepare(name, body).await,
-            None => self.prepare_removal(name, base_version, note).await,
+            Some(body) => self.editor.prepare(name, body).await,
+            None => self.editor.prepare_removal(name, base_version, note).await,
         }
     }
 }

@@ -16,9 +16,10 @@ use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_transfer::changes::file;
 
 use super::history::CLOCK_SKEW;
-use super::recorded::{is_copy, is_listed, version_after, version_before};
+use super::recorded::{is_listed, version_after, version_before};
 use crate::application::Application;
 use crate::configs::api_values::{attributes, namespace_id};
+use crate::configs::history::is_copy;
 use crate::configs::request_error::RequestError;
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
@@ -61,14 +62,17 @@ pub async fn export(
     query: ExportChangesQuery,
     cluster_name: &str,
 ) -> Result<ChangeFile, RequestError> {
-    app.store().catch_up().await?;
     let changes = match (query.id, query.since) {
         (Some(id), None) => {
             let change = ChangeQuery {
                 id,
                 namespace: query.namespace.clone(),
             };
-            let set = app.configurations().recorded_set(&change, &sender.scope).await?;
+            let set = app
+                .configurations()
+                .history
+                .recorded_set(&change, &sender.scope)
+                .await?;
             set.check_whole()?;
             let mut changes = Changes::default();
             set.files
@@ -141,7 +145,7 @@ async fn since(
     time: Time,
 ) -> Result<Changes, RequestError> {
     let configurations = app.configurations();
-    let life = Millis(u64::try_from(configurations.history_life().as_millis()).unwrap_or(u64::MAX));
+    let life = Millis(u64::try_from(configurations.history.life.as_millis()).unwrap_or(u64::MAX));
     let too_old = |why: &str| {
         ApiError::conflict(format_args!("the history does not reach back to {time}: {why}")).at("since")
     };
@@ -153,7 +157,10 @@ async fn since(
         query.clone(),
         sender.scope.clone(),
     );
-    let (table, place) = (configurations.table().clone(), configurations.may_search().await);
+    let (table, place) = (
+        configurations.table().clone(),
+        configurations.reads.may_search().await,
+    );
     let read = move |rows: &dyn ReadRows| {
         let picks = |key: &ConfigurationKey| {
             key.namespace() == namespace && is_wanted(&query, key) && scope.shows(key)
@@ -216,13 +223,13 @@ async fn saved_item(
             configuration_name(&key)
         ))
     };
-    if is_copy(first) {
+    if is_copy(&first.entry) {
         return Err(
             refusal("it has come from a backup or from Nacos, so its former content is not known").into(),
         );
     }
     let side = async |version: Option<u64>| match version {
-        Some(version) => configurations.version(&key, U64(version)).await.map(Some),
+        Some(version) => configurations.history.version(&key, U64(version)).await.map(Some),
         None => Ok(None),
     };
     let before = side(version_before(first)).await?;

@@ -55,7 +55,11 @@ pub async fn page(
 /// # Errors
 /// The history has none with this id of which the sender may read a file.
 pub async fn get(app: &Application, sender: &Sender, query: &ChangeQuery) -> Result<Change, RequestError> {
-    let set = app.configurations().recorded_set(query, &sender.scope).await?;
+    let set = app
+        .configurations()
+        .history
+        .recorded_set(query, &sender.scope)
+        .await?;
     let (sender, place) = (sender.clone(), app.scans().comparisons().take().await);
     let found = app
         .store()

@@ -15,3 +15,17 @@ mod publish;
 mod recorded;
 pub mod take_over;
 mod undo;
+
+use super::writing::edit::Editor;
+
+/// The change sets of one caller.
+#[derive(Clone, Copy)]
+pub struct ChangeSets<'a> {
+    editor: Editor<'a>,
+}
+
+impl<'a> From<Editor<'a>> for ChangeSets<'a> {
+    fn from(editor: Editor<'a>) -> Self {
+        ChangeSets { editor }
+    }
+}

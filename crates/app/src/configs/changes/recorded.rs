@@ -11,8 +11,8 @@ use rollcall_consensus::parts::configurations::{
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_node::rights::Scope;
 
-use crate::configs::Configurations;
 use crate::configs::api_values::namespace_id;
+use crate::configs::history::History;
 use crate::configs::request_error::RequestError;
 
 /// A set in the history.
@@ -54,11 +54,6 @@ pub(super) fn is_listed(Recorded { entry, .. }: &Recorded) -> bool {
     entry.which == ReleaseKey::Formal && !entry.key.is_reserved()
 }
 
-/// True when the entry does not tell what was there before: only a copy, as from a backup or a bridge, has no address.
-pub(super) fn is_copy(Recorded { entry, .. }: &Recorded) -> bool {
-    entry.what == ChangeKind::Created && entry.by.ip.is_empty()
-}
-
 /// The version of the content that a change has replaced or removed.
 pub(super) fn version_before(Recorded { entry, .. }: &Recorded) -> Option<u64> {
     (entry.what != ChangeKind::Created).then_some(entry.release.version)
@@ -87,7 +82,7 @@ pub(super) fn contents(
     Ok(Some(contents))
 }
 
-impl Configurations {
+impl History {
     /// The set of a query, if `scope` shows one of its files.
     pub(super) async fn recorded_set(
         &self,
@@ -98,10 +93,10 @@ impl Configurations {
             query.id,
             query.namespace.as_deref().map(namespace_id).transpose()?,
         );
-        let read = || self.history.read(move |rows| RecordedSet::read(rows, id.0));
+        let read = || self.rows.read(move |rows| RecordedSet::read(rows, id.0));
         let mut set = read().await?;
         if set.files.is_empty() {
-            self.store.catch_up().await?;
+            self.reads.store.catch_up().await?;
             set = read().await?;
         }
         let mut keys = set.files.iter().map(|file| table_key(&file.entry.key));

@@ -37,7 +37,7 @@ pub async fn preview(
     for item in saved.items {
         let key = key_of(&Name::new(namespace, &item.group, &item.name))?;
         check_readable(sender, &key)?;
-        let found = app.configurations().find(&key, &Reader::default()).await?;
+        let found = app.configurations().reads.find(&key, &Reader::default()).await?;
         let base = U64(found.as_ref().map_or(0, |found| found.release.version));
         let present = found.map(|found| String::from_utf8_lossy(&found.text).into_owned());
         let words = words.clone();

@@ -17,7 +17,7 @@ use rollcall_core::{ConfigurationKey, Now};
 use tokio::time::{sleep, timeout};
 
 use crate::application::Application;
-use crate::configs::Configurations;
+use crate::configs::copies::ClientCopies;
 
 /// Longest wait for the leader, and then for the history. Clients give a request 3 s.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -29,7 +29,7 @@ const CATCH_UP_BACKOFF: Duration = Duration::from_millis(250);
 /// A configuration, with the MD5 of the content that a listener has.
 pub type ClientCopy = (ConfigurationKey, [u8; 16]);
 
-impl Configurations {
+impl ClientCopies {
     /// Of the copies that differ from what `reader` gets here, the ones to keep: their listener must hear of no change. Register
     /// the listener before this call.
     #[inline(never)]
@@ -82,16 +82,17 @@ impl Configurations {
     ) -> Result<BTreeSet<ConfigurationKey>, StoreError> {
         // A rollout may have reached this client meanwhile.
         copies.retain(|(key, md5)| self.table.releases(key).all().all(|release| release.md5 != *md5));
-        self.read_rows(move |rows| {
-            let mut former = BTreeSet::new();
-            for copy in copies {
-                if is_former(rows, &copy)? {
-                    former.insert(copy.0);
+        self.rows
+            .read(move |rows| {
+                let mut former = BTreeSet::new();
+                for copy in copies {
+                    if is_former(rows, &copy)? {
+                        former.insert(copy.0);
+                    }
                 }
-            }
-            Ok(former)
-        })
-        .await
+                Ok(former)
+            })
+            .await
     }
 }
 
@@ -112,8 +113,8 @@ fn is_former(rows: &dyn ReadRows, (key, md5): &ClientCopy) -> Result<bool, RowsE
 /// Tells the listeners of unconfirmed configurations as soon as this node has caught up, until it is dropped.
 pub(crate) fn confirm_copies(app: Application) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        let (configurations, exec) = (app.configurations(), app.executor());
-        let unconfirmed = &configurations.unconfirmed;
+        let (copies, exec) = (&app.configurations().copies, app.executor());
+        let unconfirmed = &copies.unconfirmed;
         loop {
             // Only what was acknowledged before the attempt is certain to arrive.
             let keys = Vec::from_iter(unconfirmed.keys.lock().iter().cloned());
@@ -123,7 +124,7 @@ pub(crate) fn confirm_copies(app: Application) -> BoxFuture<'static, ()> {
             }
             let confirmed = async {
                 app.store().catch_up().await?;
-                configurations.mark_lost(keys.clone(), exec.now()).await
+                copies.mark_lost(keys.clone(), exec.now()).await
             };
             let Ok(lost) = confirmed.await else {
                 sleep(CATCH_UP_BACKOFF).await;
@@ -131,8 +132,8 @@ pub(crate) fn confirm_copies(app: Application) -> BoxFuture<'static, ()> {
             };
             for key in &keys {
                 unconfirmed.keys.lock().remove(key);
-                let exists = configurations.table.releases(key).all().next().is_some();
-                if exists || (!lost.contains(key) && configurations.check_not_awaited(key).is_ok()) {
+                let exists = copies.table.releases(key).all().next().is_some();
+                if exists || (!lost.contains(key) && copies.check_not_awaited(key).is_ok()) {
                     exec.with_node(|node, turn| node.configurations.changed(key, turn));
                 }
             }

@@ -14,9 +14,9 @@ const BATCH: usize = 256;
 
 /// The marks of all names.
 #[derive(Debug, Default)]
-pub(crate) struct Marks {
+pub(super) struct Marks {
     state: Mutex<State>,
-    pub(crate) changed: Notify,
+    pub(super) changed: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -27,12 +27,12 @@ struct State {
 }
 
 impl Marks {
-    pub(crate) fn get(&self, key: &ConfigurationKey) -> Option<Mark> {
+    pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Mark> {
         self.state.lock().all.get(key).copied()
     }
 
     /// Sets a mark that this node has found. Returns false if that changes nothing.
-    pub(crate) fn note(&self, key: &ConfigurationKey, mark: Mark) -> bool {
+    pub(super) fn note(&self, key: &ConfigurationKey, mark: Mark) -> bool {
         let mut state = self.state.lock();
         let is_new = match state.all.get(key) {
             None => state.all.len() < MAX_MARKS,
@@ -47,7 +47,7 @@ impl Marks {
     }
 
     /// Takes a mark of the store.
-    pub(crate) fn take(&self, key: &ConfigurationKey, mark: Mark) {
+    pub(super) fn take(&self, key: &ConfigurationKey, mark: Mark) {
         let mut state = self.state.lock();
         if mark == Mark::Had || state.all.get(key) != Some(&Mark::Had) {
             state.all.insert(key.clone(), mark);
@@ -55,7 +55,7 @@ impl Marks {
         }
     }
 
-    pub(crate) fn missing(&self) -> Vec<(ConfigurationKey, u64)> {
+    pub(super) fn missing(&self) -> Vec<(ConfigurationKey, u64)> {
         let state = self.state.lock();
         let missing = state.all.iter().filter_map(|(key, mark)| match mark {
             Mark::Missing(since) => Some((key.clone(), *since)),
@@ -71,7 +71,7 @@ impl Marks {
             .collect()
     }
 
-    pub(crate) fn saved(&self, marks: &[(ConfigurationKey, Mark)]) {
+    pub(super) fn saved(&self, marks: &[(ConfigurationKey, Mark)]) {
         let mut state = self.state.lock();
         for (key, mark) in marks {
             if state.all.get(key) == Some(mark) {

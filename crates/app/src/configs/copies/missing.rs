@@ -10,6 +10,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use futures_util::future::BoxFuture;
 use rollcall_configs::draft::{store_key, table_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::marks::Mark;
 use rollcall_consensus::parts::configurations::{
@@ -20,7 +21,7 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use crate::application::Application;
-use crate::configs::{Configurations, Refusal};
+use crate::configs::copies::ClientCopies;
 
 /// Age up to which a store sets marks. An established one answers as Nacos does.
 const FIRST_DAY: Duration = Duration::from_secs(24 * 3600);
@@ -29,13 +30,13 @@ const AMPLE_HISTORY: u64 = 256 << 20;
 /// Pause after a write has failed, as it does without a quorum.
 const SAVE_BACKOFF: Duration = Duration::from_secs(1);
 
-impl Configurations {
+impl ClientCopies {
     /// Says that all configurations of a former server are here, or that there are none to bring.
     ///
     /// # Errors
     /// [`Refusal::Store`].
     pub async fn declare_complete(&self) -> Result<(), Refusal> {
-        self.write(Command::Complete).await.map(drop)
+        Ok(self.store.execute(Command::Complete).await.map(drop)?)
     }
 
     /// Refuses reads while the configurations of a former server are missing.
@@ -75,7 +76,7 @@ impl Configurations {
 
     /// Lets a missing name count as removed.
     pub(crate) async fn give_up(&self, key: Key) -> Result<Outcome, Refusal> {
-        self.write(Command::Mark(vec![(key, Mark::Had)])).await?;
+        self.store.execute(Command::Mark(vec![(key, Mark::Had)])).await?;
         Ok(Outcome::Removed)
     }
 
@@ -99,19 +100,20 @@ impl Configurations {
         if keys.is_empty() || !self.may_lack_names(now) {
             return Ok(Vec::new());
         }
-        self.read_rows(move |rows| {
-            let mut lost = Vec::new();
-            for key in keys {
-                if part::entries(rows, &store_key(&key))?.is_empty() {
-                    lost.push(key);
+        self.rows
+            .read(move |rows| {
+                let mut lost = Vec::new();
+                for key in keys {
+                    if part::entries(rows, &store_key(&key))?.is_empty() {
+                        lost.push(key);
+                    }
                 }
-            }
-            Ok(lost)
-        })
-        .await
+                Ok(lost)
+            })
+            .await
     }
 
-    /// Marks a name that [`Configurations::lost`] has returned.
+    /// Marks a name that [`ClientCopies::lost`] has returned.
     pub(super) fn mark_missing(&self, key: &ConfigurationKey, now: Now) {
         if self.marks.note(key, Mark::Missing(now.wall.0)) {
             warn!(
@@ -157,26 +159,27 @@ impl Configurations {
         joined.is_some_and(is_recent)
             && created.is_none_or(is_recent)
             && !self.table.is_complete()
-            && !self.has_upstream()
+            && !self.upstream.is_set()
     }
 
-    pub(crate) fn metrics_of_marks(&self, out: &mut Metrics) {
+    pub(crate) fn metrics(&self, out: &mut Metrics) {
         out.gauge(
             "rollcall_configurations_missing",
             "Configurations that listeners have, and that this new store has never had. Queries for them get 503",
             self.missing().len(),
         );
+        self.unconfirmed.metrics(out);
     }
 }
 
 /// Writes the marks of this node to the store, until it is dropped.
 pub(crate) fn save_marks(app: Application) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        let configurations = app.configurations();
+        let copies = &app.configurations().copies;
         loop {
-            let marks = configurations.marks.unsaved();
+            let marks = copies.marks.unsaved();
             if marks.is_empty() {
-                configurations.marks.changed.notified().await;
+                copies.marks.changed.notified().await;
                 continue;
             }
             let rows = marks.iter().map(|(key, mark)| (store_key(key), *mark));
@@ -188,7 +191,7 @@ pub(crate) fn save_marks(app: Application) -> BoxFuture<'static, ()> {
                 written.inspect_err(|error| debug!(%error, "cannot save the marks of names now"))
             };
             if is_possible && write.await.is_ok() {
-                configurations.marks.saved(&marks);
+                copies.marks.saved(&marks);
             } else {
                 sleep(SAVE_BACKOFF).await;
             }

@@ -86,7 +86,7 @@ pub fn evict_history(app: Application) -> BoxFuture<'static, ()> {
 
 async fn keep_history_size(app: &Application) {
     loop {
-        app.configurations().changing.notified().await;
+        app.configurations().history.changing.notified().await;
         for _ in 0..N_CHECKS {
             if let Err(error) = evict_to_history_size(app).await {
                 debug!(%error, "cannot evict entries of the history now");
@@ -97,12 +97,12 @@ async fn keep_history_size(app: &Application) {
 }
 
 async fn evict_to_history_size(app: &Application) -> Result<(), StoreError> {
-    let budget = app.configurations().history_budget();
+    let budget = app.configurations().history.budget;
     while app.store().read(eviction::history_bytes).await? > budget {
         app.store().catch_up().await?;
         if evict(app, budget).await? == 0 {
             // Webhooks await the rest.
-            app.configurations().changing.notify_one();
+            app.configurations().history.changing.notify_one();
             break;
         }
     }

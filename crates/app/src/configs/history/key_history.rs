@@ -10,8 +10,8 @@ use rollcall_formats::differences::{KeyTrail, Keys};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::configs::Configurations;
 use crate::configs::api_values::key_of;
+use crate::configs::history::History;
 use crate::configs::history::versions::KeptVersion;
 use crate::configs::reading::changed_keys::{KnownKeys, alignment_deadline, between, keys_of};
 use crate::configs::request_error::RequestError;
@@ -24,11 +24,11 @@ const VERSIONS: usize = 200;
 /// Largest number of keys that are listed for one version.
 const KEYS: usize = 20;
 
-impl Configurations {
+impl History {
     /// A page of the versions that have changed a key, the newest first. The last item of the last page is the oldest version.
     ///
     /// # Errors
-    /// A wrong key or cursor, and as [`Configurations::versions`].
+    /// A wrong key or cursor, and as [`History::versions`].
     pub async fn key_history(
         &self,
         scans: &Scans,
@@ -63,6 +63,7 @@ impl Configurations {
         };
         let place = scans.comparisons().take().await;
         Ok(self
+            .reads
             .store
             .read(move |rows| (history.page(rows, [&versions, &known], trail), place).0)
             .await?)

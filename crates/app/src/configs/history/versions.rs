@@ -19,11 +19,11 @@ use rollcall_consensus::parts::configurations::{
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::ConfigurationKey;
 
-use crate::configs::Configurations;
 use crate::configs::api_values::{
     attributes, formal_revision, gray_of, gray_release, key_of, leading, not_found, revision,
     revision_ended_by, without_content,
 };
+use crate::configs::history::History;
 use crate::configs::request_error::RequestError;
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
@@ -34,7 +34,7 @@ pub(super) struct KeptVersion {
     pub(crate) attributes: Attributes,
 }
 
-impl Configurations {
+impl History {
     /// A configuration with its content.
     ///
     /// # Errors
@@ -47,10 +47,10 @@ impl Configurations {
         let key = key_of(&query.name)?;
         let (release, content) = match query.version {
             Some(version) => self.version(&key, version).await?,
-            None => match self.find(&key, &Reader::default()).await? {
+            None => match self.reads.find(&key, &Reader::default()).await? {
                 Some(found) => (Release::clone(&found.release), as_text(&key, &found.text)?),
                 None => {
-                    let releases = self.table.releases(&key);
+                    let releases = self.reads.table.releases(&key);
                     let gray = releases
                         .gray()
                         .next()
@@ -68,6 +68,7 @@ impl Configurations {
             revision,
             created: Time(release.created),
             gray: self
+                .reads
                 .table
                 .releases(&key)
                 .gray()
@@ -80,19 +81,19 @@ impl Configurations {
     /// A gray release with its content.
     ///
     /// # Errors
-    /// As [`Configurations::detail`].
+    /// As [`History::detail`].
     pub async fn gray_detail(
         &self,
         query: &GrayReleaseQuery,
     ) -> Result<GrayReleaseWithContent, RequestError> {
         let (key, which) = (key_of(&query.name)?, gray_of(query.tag.as_deref())?);
-        if self.table.releases(&key).get(&which).is_none() {
-            self.catch_up().await?;
+        if self.reads.table.releases(&key).get(&which).is_none() {
+            self.reads.catch_up().await?;
         }
-        let release = self.table.releases(&key).get(&which).cloned();
+        let release = self.reads.table.releases(&key).get(&which).cloned();
         let release = release.ok_or_else(|| not_found(&key, &which))?;
         let mut promoted = Release::clone(&release);
-        if let Some(formal) = self.table.releases(&key).formal() {
+        if let Some(formal) = self.reads.table.releases(&key).formal() {
             let (own, formal) = (release.attributes.clone(), formal.attributes.clone());
             promoted.attributes = Attributes {
                 kind: own.kind.or(formal.kind),
@@ -104,7 +105,7 @@ impl Configurations {
         }
         Ok(GrayReleaseWithContent {
             release: gray_release(&release),
-            content: as_text(&key, &self.text(release.version).await?)?,
+            content: as_text(&key, &self.reads.texts.text(release.version).await?)?,
             note: self.note(release.version).await?,
             promoted_attributes: Some(attributes(&key, &promoted)),
         })
@@ -113,7 +114,7 @@ impl Configurations {
     /// A page of the versions of a configuration, the newest first.
     ///
     /// # Errors
-    /// As [`Configurations::detail`].
+    /// As [`History::detail`].
     pub async fn versions(&self, query: &VersionsQuery) -> Result<Page<ConfigurationVersion>, RequestError> {
         let (key, limit) = (key_of(&query.name)?, query.paging.limit);
         let found = self
@@ -133,13 +134,13 @@ impl Configurations {
         before: Option<u64>,
         most: usize,
     ) -> Result<Vec<KeptVersion>, RequestError> {
-        if leading(&self.table.releases(key)).is_none() {
-            self.catch_up().await?;
+        if leading(&self.reads.table.releases(key)).is_none() {
+            self.reads.catch_up().await?;
         }
-        let (stored, releases) = (store_key(key), self.table.releases(key));
+        let (stored, releases) = (store_key(key), self.reads.table.releases(key));
         let (is_unknown, present) = (releases == Releases::default(), releases.formal().cloned());
         let read = move |rows: &dyn ReadRows| versions(rows, &stored, present, before, most);
-        let found = self.history.read(read).await?;
+        let found = self.rows.read(read).await?;
         if found.is_empty() && before.is_none() && is_unknown {
             return Err(not_found(key, &ReleaseKey::Formal).into());
         }
@@ -155,7 +156,7 @@ impl Configurations {
     ) -> Result<(Release, String), RequestError> {
         let mut found = self.release_with(key, version.0).await?;
         if found.is_none() {
-            self.catch_up().await?;
+            self.reads.catch_up().await?;
             found = self.release_with(key, version.0).await?;
         }
         let missing = || {
@@ -166,7 +167,7 @@ impl Configurations {
             .because(ItemKind::Version.missing(version))
         };
         let release = found.ok_or_else(|| missing().at("version"))?;
-        Ok((release, as_text(key, &self.text(version.0).await?)?))
+        Ok((release, as_text(key, &self.reads.texts.text(version.0).await?)?))
     }
 
     async fn release_with(
@@ -175,6 +176,7 @@ impl Configurations {
         version: u64,
     ) -> Result<Option<Release>, StoreError> {
         if let Some(present) = self
+            .reads
             .table
             .releases(key)
             .formal()
@@ -194,11 +196,11 @@ impl Configurations {
             }
             Ok(None)
         };
-        self.history.read(read).await
+        self.rows.read(read).await
     }
 
     async fn note(&self, version: u64) -> Result<Option<String>, StoreError> {
-        self.history.read(move |rows| note(rows, version)).await
+        self.rows.read(move |rows| note(rows, version)).await
     }
 }
 

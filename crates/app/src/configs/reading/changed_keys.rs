@@ -12,7 +12,6 @@ use rollcall_formats::differences::{
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::configs::Configurations;
 use crate::configs::api_values::kind_of;
 use crate::configs::request_error::RequestError;
 
@@ -22,30 +21,28 @@ const ALIGNMENT_TIME: Duration = Duration::from_secs(2);
 /// The keys of a content, if they can be known.
 pub(crate) type KnownKeys = Result<Keys, KeyObstacle>;
 
-impl Configurations {
-    /// The keys that differ between the two contents of `body`.
-    ///
-    /// # Errors
-    /// A content is above the limit.
-    pub async fn changed_keys(app: &Application, body: ChangedKeysBody) -> Result<ChangedKeys, RequestError> {
-        let longest = body.before.len().max(body.after.len());
-        app.executor().node().limits().check(Limit::Message, longest)?;
-        let compare = move || {
-            let before = keys_of(kind_of(body.type_before.unwrap_or(body.kind)), &body.before);
-            let after = keys_of(kind_of(body.kind), &body.after);
-            let mut changes = between(&before, &after, &mut |before, after| {
-                KeyChanges::between(before, after, Some(alignment_deadline()))
-            });
-            if let (Ok(before), Ok(after)) = (&before, &after) {
-                changes.overridden = OverriddenEdit::between(before, after)
-                    .into_iter()
-                    .map(overridden_key)
-                    .collect();
-            }
-            changes
-        };
-        Ok(app.scans().compare(compare).await)
-    }
+/// The keys that differ between the two contents of `body`.
+///
+/// # Errors
+/// A content is above the limit.
+pub async fn of_contents(app: &Application, body: ChangedKeysBody) -> Result<ChangedKeys, RequestError> {
+    let longest = body.before.len().max(body.after.len());
+    app.executor().node().limits().check(Limit::Message, longest)?;
+    let compare = move || {
+        let before = keys_of(kind_of(body.type_before.unwrap_or(body.kind)), &body.before);
+        let after = keys_of(kind_of(body.kind), &body.after);
+        let mut changes = between(&before, &after, &mut |before, after| {
+            KeyChanges::between(before, after, Some(alignment_deadline()))
+        });
+        if let (Ok(before), Ok(after)) = (&before, &after) {
+            changes.overridden = OverriddenEdit::between(before, after)
+                .into_iter()
+                .map(overridden_key)
+                .collect();
+        }
+        changes
+    };
+    Ok(app.scans().compare(compare).await)
 }
 
 pub(crate) fn alignment_deadline() -> std::time::Instant {

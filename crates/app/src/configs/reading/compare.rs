@@ -153,7 +153,7 @@ async fn two(
     keys.iter().try_for_each(|key| check_readable(sender, key))?;
     let formal = |key: &ConfigurationKey| configurations.table.releases(key).formal().cloned();
     if keys.iter().any(|key| formal(key).is_none()) {
-        configurations.catch_up().await?;
+        configurations.reads.catch_up().await?;
     }
     let pair = keys.map(|key| (key.clone(), formal(&key)));
     match &pair {
@@ -290,8 +290,8 @@ async fn differences(
     let kinds = [left, right].map(|(key, release)| effective_kind(key.data_id(), &release.attributes));
     let configurations = app.configurations();
     let texts = [
-        configurations.text(left.1.version).await?,
-        configurations.text(right.1.version).await?,
+        configurations.texts.text(left.1.version).await?,
+        configurations.texts.text(right.1.version).await?,
     ];
     let compare = move || {
         let deadline = (Instant::now() + PAGE_TIME).into_std();

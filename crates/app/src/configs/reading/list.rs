@@ -15,8 +15,8 @@ use rollcall_node::rights::Scope;
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::configs::Configurations;
 use crate::configs::api_values::{cursor_after, key_in, leading, list, namespace_id, revision_ended_by};
+use crate::configs::reading::Reads;
 use crate::configs::reading::filter::Filter;
 use crate::configs::request_error::RequestError;
 use crate::request::filter_values::FilterValues;
@@ -37,7 +37,7 @@ pub struct ConfigurationCounts {
     pub gray: usize,
 }
 
-impl Configurations {
+impl Reads {
     /// Counts the configurations of one namespace or of all. Reads the whole table, so call it in a scan.
     pub fn count(&self, scope: &Scope, namespace: Option<&str>) -> ConfigurationCounts {
         let mut counts = ConfigurationCounts::default();

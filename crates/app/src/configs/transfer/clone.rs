@@ -37,7 +37,7 @@ impl Import<'_> {
             .check(Limit::Batch, chosen.len())
             .map_err(NodeError::AboveLimit)?;
         let configurations = self.configurations;
-        let _alone = configurations.may_transfer().await;
+        let _alone = configurations.transfers.may_transfer().await;
         let (mut items, mut rest) = (Vec::new(), self.largest());
         for copied in chosen {
             let copied = copied?;
@@ -62,7 +62,7 @@ impl Import<'_> {
             self.sender
                 .check(&ConfigurationKey::new(to, &item.group, &item.data_id))?;
             let draft = draft_of(item.clone(), Condition::None, self.author.clone());
-            configurations.check(&draft, self.exec).await?;
+            configurations.writes.check(&draft, self.exec).await?;
         }
         let (done, _) = self.write_all(items).await?;
         Ok(done)
@@ -81,7 +81,7 @@ impl Import<'_> {
         let Some(release) = self.configurations.table().releases(key).formal().cloned() else {
             return Ok(None);
         };
-        let text = self.configurations.text(release.version).await?;
+        let text = self.configurations.texts.text(release.version).await?;
         let schema = release.attributes.schema.as_deref().unwrap_or_default();
         *room = room
             .checked_sub(text.len() + schema.len())

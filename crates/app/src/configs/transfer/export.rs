@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Stream;
+use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::parts::configurations::{Attributes, Release, text};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Contents, StoreError};
@@ -20,7 +21,7 @@ use tracing::warn;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::transfer::Transfers;
 
 /// Number of pieces that wait for the reader.
 const PIECES: usize = 4;
@@ -43,7 +44,7 @@ pub enum ExportForm {
     Rollcall,
 }
 
-impl Configurations {
+impl Transfers {
     /// The bytes of a zip file with these releases. Breaks off with an error when a text cannot be read.
     /// `place` is free when the file ends.
     ///

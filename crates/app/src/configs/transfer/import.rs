@@ -147,7 +147,7 @@ impl Import<'_> {
         items: Vec<Item>,
         conditions: Vec<Condition>,
     ) -> Result<Vec<ItemResult>, ImportFailure> {
-        self.configurations.check_no_upstream("an import or a clone")?;
+        self.configurations.upstream.check_none("an import or a clone")?;
         self.configurations
             .store
             .catch_up()
@@ -291,8 +291,8 @@ impl Import<'_> {
     /// A missing configuration with a history was removed here.
     async fn was_removed(&self, key: &ConfigurationKey) -> Result<bool, Refusal> {
         let configurations = self.configurations;
-        for number in configurations.history(key).await? {
-            let entry = configurations.entries(vec![number]).await?;
+        for number in configurations.history.numbers(key).await? {
+            let entry = configurations.history.entries(vec![number]).await?;
             if entry.iter().any(|(_, entry)| entry.which == ReleaseKey::Formal) {
                 return Ok(true);
             }
@@ -310,7 +310,7 @@ impl Import<'_> {
         let key = ConfigurationKey::new(&item.namespace, &item.group, &item.data_id);
         let draft = draft_of(item, condition, self.author.clone());
         let written = if self.options.check {
-            configurations.check(&draft, exec).await
+            configurations.writes.check(&draft, exec).await
         } else {
             exec.node().memory.check_growth()?;
             let target = vec![Target::Configuration(key)];
@@ -318,7 +318,7 @@ impl Import<'_> {
                 target,
                 exec.node(),
                 configurations.table(),
-                configurations.publish(draft, exec),
+                configurations.writes.publish(draft, exec),
             )
             .await;
             (self.note)(changed);

@@ -62,7 +62,7 @@ impl Import<'_> {
         self.check_namespace(to)?;
         let file = file.ok_or(ImportFailure::Empty)?;
         let limit = self.exec.node().limits().max(Limit::Message);
-        let (alone, all) = (self.configurations.may_transfer().await, self.largest());
+        let (alone, all) = (self.configurations.transfers.may_transfer().await, self.largest());
         // The reading goes on when its caller has gone, so the reading owns the place.
         let (read, alone) = scans.run(move |_| (read(&file, limit, all), alone)).await;
         let (mut items, unknown) = match read {

@@ -148,7 +148,7 @@ impl<'a> Transfer<'a> {
                 .because(ErrorDetail::Required)
                 .into());
         }
-        let _alone = import.configurations.may_transfer().await;
+        let _alone = import.configurations.transfers.may_transfer().await;
         import.configurations.store.catch_up().await?;
         let (mut items, mut names, mut room) = (Vec::new(), BTreeSet::new(), import.largest());
         for copied in body.items {
@@ -173,7 +173,12 @@ impl<'a> Transfer<'a> {
             return Vec::new();
         };
         let content = item.content.as_bytes();
-        let of_reference = self.import.configurations.reference_warning(&key, content);
+        let of_reference = self
+            .import
+            .configurations
+            .writes
+            .contents
+            .reference_warning(&key, content);
         let mut all = Vec::from_iter(of_reference.map(|((line, _), detail)| ContentWarning {
             line: Some(line),
             detail,

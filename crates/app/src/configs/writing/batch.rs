@@ -1,14 +1,15 @@
 //! Changes several configurations atomically.
 
 use rollcall_configs::draft::{Draft, store_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Outcome, ReleaseKey};
 use rollcall_consensus::parts::instances;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_runtime::executor::Executor;
 
-use crate::configs::writing::submit::exemption;
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::Writes;
+use crate::configs::writing::submit::Grouping;
 
 /// A change of one formal release in a batch.
 #[derive(Clone, Debug)]
@@ -23,11 +24,11 @@ pub struct BatchEdit {
     pub condition: Condition,
 }
 
-impl Configurations {
+impl Writes {
     /// Applies all changes of `instances` and then all edits in their order, or nothing. No two edits may have the same key.
     ///
     /// # Errors
-    /// As [`Configurations::publish`]. After [`Refusal::Conflict`] the table has the versions that differ.
+    /// As [`Writes::publish`]. After [`Refusal::Conflict`] the table has the versions that differ.
     pub async fn write_batch(
         &self,
         batch: Vec<BatchEdit>,
@@ -35,7 +36,7 @@ impl Configurations {
         writer: &Writer,
         exec: &Executor,
     ) -> Result<(), Refusal> {
-        let (origin, limits) = (self.origin(writer, exec), exec.node().limits());
+        let (origin, limits) = (self.history.authorship(writer, exec), exec.node().limits());
         let (mut edits, mut n_configurations) = (Vec::with_capacity(batch.len()), self.table.n_stored());
         for BatchEdit {
             key,
@@ -58,20 +59,19 @@ impl Configurations {
                 }
                 None => Action::Remove(store_key(&key), ReleaseKey::Formal),
             };
-            edits.push(Edit {
+            let edit = Edit {
                 base: base
                     .map(|version| (ReleaseKey::Formal, version))
                     .into_iter()
                     .collect(),
                 ..Edit::plain(action, origin.clone())
-            });
+            };
+            edits.push(self.checked(edit, writer, exec).await?);
         }
-        let outcome = if instances.is_empty() {
-            self.submit(edits, writer, exec).await?
-        } else {
-            self.apply(edits, exemption(writer, exec), instances).await?
-        };
-        match outcome {
+        match self
+            .submit(edits, Grouping::Batch(instances), writer, exec)
+            .await?
+        {
             Outcome::Refused => Err(Refusal::Conflict),
             _ => Ok(()),
         }

@@ -38,22 +38,35 @@ impl Editor<'_> {
             draft.syntax(&configurations.table).unwrap_or(TEXT),
             draft.text.as_bytes(),
         );
-        let wrong_reference = match configurations.checked_references(&key, Some(kind), content).await {
+        let wrong_reference = match configurations
+            .writes
+            .contents
+            .checked_references(&key, Some(kind), content)
+            .await
+        {
             Err(Refusal::Secret(SecretError::Reference { line, column, fault })) => {
                 Some(SyntaxMistake::new((line, column), fault))
             }
             checked => checked.map(|_| None)?,
         };
-        let reference_warning = configurations.reference_warning(&key, content);
+        let reference_warning = configurations.writes.contents.reference_warning(&key, content);
         let reference_warning = reference_warning.map(|(place, finding)| SyntaxMistake::new(place, finding));
         let delivery_details = delivery_warnings::of(app, self.sender, &key, content).await;
         let mut harms = configurations
+            .writes
+            .contents
             .harms_of_references(&key, content, None, &draft.author, self.exec)
             .await?;
         let findings;
-        (findings, draft.text) = configurations.syntax_of(kind, draft.text).await;
+        (findings, draft.text) = configurations.writes.contents.syntax_of(kind, draft.text).await;
         if let Some(reason) = &findings.mistake {
-            harms.extend(configurations.harm_of_mistake(&key, &draft, kind, reason).await?);
+            harms.extend(
+                configurations
+                    .writes
+                    .contents
+                    .harm_of_mistake(&key, &draft, kind, reason)
+                    .await?,
+            );
         }
         Ok(CheckResult {
             delivery_warnings: delivery_details.iter().map(ToString::to_string).collect(),

@@ -4,7 +4,7 @@ use rollcall_api_types::configurations::{
     GrayBody, GrayReleaseQuery, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody, WithdrawQuery,
 };
 use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, U64};
-use rollcall_configs::draft::{self, Draft, is_encrypted, store_key};
+use rollcall_configs::draft::{self, Draft, is_encrypted, store_key, table_key};
 use rollcall_configs::refusal::Refusal;
 use rollcall_configs::table::Releases;
 use rollcall_configs::writer::Writer;
@@ -16,6 +16,7 @@ use smol_str::SmolStr;
 use crate::configs::Configurations;
 use crate::configs::api_values::{author_of, gray_of, key_of, kind_of, leading, not_found};
 use crate::configs::request_error::RequestError;
+use crate::configs::writing::submit::{CheckedEdit, Grouping};
 use crate::request::names::configuration_name;
 use crate::request::sender::Sender;
 use crate::request::value_errors;
@@ -50,16 +51,13 @@ impl Editor<'_> {
     /// # Errors
     /// A broken rule, a conflict, or an error of the store. So for all methods here.
     pub async fn publish(self, name: &Name, body: PublishBody) -> Result<Published, RequestError> {
-        let (key, bases) = (key_of(name)?, [base(ReleaseKey::Formal, body.base_version)]);
-        let Edit { action, note, .. } = self.prepare(name, body).await?;
-        let version = self
-            .write(&key, action, &bases, note, author_of(self.sender))
-            .await?;
-        Ok(Published { version })
+        let bases = [base(ReleaseKey::Formal, body.base_version)];
+        let edit = self.prepare(name, body).await?;
+        self.submit(edit, &bases, &author_of(self.sender)).await
     }
 
     /// Checks a publication, and returns it without making it.
-    pub(crate) async fn prepare(self, name: &Name, body: PublishBody) -> Result<Edit, RequestError> {
+    pub(crate) async fn prepare(self, name: &Name, body: PublishBody) -> Result<CheckedEdit, RequestError> {
         let (key, bases) = (key_of(name)?, [base(ReleaseKey::Formal, body.base_version)]);
         let note = note(body.note)?;
         let releases = self.releases(&key, &bases).await?;
@@ -92,18 +90,9 @@ impl Editor<'_> {
         };
         let mut draft = self.checked(self.draft(&key, body.content, attributes)).await?;
         draft.attributes.kind.get_or_insert(kind);
-        let origin = self.configurations.origin(&draft.author, self.exec);
         let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
         let action = Action::Publish(Box::new(publication));
-        self.configurations
-            .check_content(&action, &author_of(self.sender), self.exec)
-            .await?;
-        Ok(Edit {
-            action,
-            base: vec![(ReleaseKey::Formal, body.base_version.0)],
-            note,
-            origin,
-        })
+        self.edit(action, &bases, note, &author_of(self.sender)).await
     }
 
     /// Publishes a former version anew.
@@ -113,7 +102,7 @@ impl Editor<'_> {
     pub async fn restore(self, name: &Name, body: RestoreBody) -> Result<Published, RequestError> {
         let (key, bases) = (key_of(name)?, [base(ReleaseKey::Formal, body.base_version)]);
         let note = note(body.note)?;
-        let (release, text) = self.configurations.version(&key, body.version).await?;
+        let (release, text) = self.configurations.history.version(&key, body.version).await?;
         check_bases(&key, &self.releases(&key, &bases).await?, &bases)?;
         let mut attributes = release.attributes;
         // The store would keep the present ones in their place.
@@ -146,17 +135,14 @@ impl Editor<'_> {
         name: &Name,
         version: U64,
         said: Option<String>,
-    ) -> Result<Edit, RequestError> {
+    ) -> Result<CheckedEdit, RequestError> {
         let (key, bases) = (key_of(name)?, [base(ReleaseKey::Formal, version)]);
         let releases = self.releases(&key, &bases).await?;
         check_bases(&key, &releases, &bases)?;
         leading(&releases).ok_or_else(|| not_found(&key, &ReleaseKey::Formal))?;
-        Ok(Edit {
-            action: Action::Remove(store_key(&key), ReleaseKey::Formal),
-            base: vec![(ReleaseKey::Formal, version.0)],
-            note: note(said)?,
-            origin: self.configurations.origin(&author_of(self.sender), self.exec),
-        })
+        let action = Action::Remove(store_key(&key), ReleaseKey::Formal);
+        self.edit(action, &bases, note(said)?, &author_of(self.sender))
+            .await
     }
 
     /// Starts or changes a gray release.
@@ -223,16 +209,9 @@ impl Editor<'_> {
         if self.releases(&key, &bases).await?.get(&which).is_none() {
             return Err(not_found(&key, &which).into());
         }
-        let version = self
-            .write(
-                &key,
-                Action::Promote(store_key(&key), which),
-                &bases,
-                note,
-                author_of(self.sender),
-            )
-            .await?;
-        Ok(Published { version })
+        let (action, writer) = (Action::Promote(store_key(&key), which), author_of(self.sender));
+        let edit = self.edit(action, &bases, note, &writer).await?;
+        self.submit(edit, &bases, &writer).await
     }
 
     async fn remove_release(
@@ -244,19 +223,13 @@ impl Editor<'_> {
         let (which, bases, note) = (base.0.clone(), [base], note(said)?);
         let releases = self.releases(key, &bases).await?;
         let takes_gray_along = which == ReleaseKey::Formal && releases.gray().next().is_some();
-        let is_missing = which == ReleaseKey::Formal && self.configurations.is_missing(key);
+        let is_missing = which == ReleaseKey::Formal && self.configurations.copies.is_missing(key);
         if releases.get(&which).is_none() && !takes_gray_along && !is_missing {
             return Err(not_found(key, &which).into());
         }
-        self.write(
-            key,
-            Action::Remove(store_key(key), which),
-            &bases,
-            note,
-            author_of(self.sender),
-        )
-        .await
-        .map(drop)
+        let (action, writer) = (Action::Remove(store_key(key), which), author_of(self.sender));
+        let edit = self.edit(action, &bases, note, &writer).await?;
+        self.submit(edit, &bases, &writer).await.map(drop)
     }
 
     /// The extension of a new configuration names its type, so that its first content is checked too.
@@ -274,12 +247,12 @@ impl Editor<'_> {
             .node()
             .limits()
             .check(Limit::Message, draft.text.len())?;
-        Ok(self.configurations.check_syntax(draft).await?)
+        Ok(self.configurations.writes.contents.check_syntax(draft).await?)
     }
 
     async fn has_text(self, release: Option<&Release>, text: &str) -> Result<bool, RequestError> {
         match release {
-            Some(release) => Ok(self.configurations.text(release.version).await? == text.as_bytes()),
+            Some(release) => Ok(self.configurations.texts.text(release.version).await? == text.as_bytes()),
             None => Ok(false),
         }
     }
@@ -301,24 +274,21 @@ impl Editor<'_> {
         note: Option<SmolStr>,
     ) -> Result<Published, RequestError> {
         let writer = draft.author.clone();
-        let draft = self.configurations.with_kind(key, draft);
+        let draft = self.configurations.writes.with_kind(key, draft);
         let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
-        let version = self
-            .write(key, Action::Publish(Box::new(publication)), bases, note, writer)
+        let edit = self
+            .edit(Action::Publish(Box::new(publication)), bases, note, &writer)
             .await?;
-        Ok(Published { version })
+        self.submit(edit, bases, &writer).await
     }
 
-    /// Lets the store decide. Returns the version that is published, or 0 after a removal.
-    async fn write(
+    async fn edit(
         self,
-        key: &ConfigurationKey,
         action: Action,
         bases: &[Base],
         note: Option<SmolStr>,
-        writer: Writer,
-    ) -> Result<U64, RequestError> {
-        let configurations = self.configurations;
+        writer: &Writer,
+    ) -> Result<CheckedEdit, RequestError> {
         let edit = Edit {
             action,
             base: bases
@@ -326,20 +296,37 @@ impl Editor<'_> {
                 .map(|(which, version, _)| (which.clone(), version.0))
                 .collect(),
             note,
-            origin: configurations.origin(&writer, self.exec),
+            origin: self.configurations.history.authorship(writer, self.exec),
         };
-        match configurations.submit(vec![edit], &writer, self.exec).await? {
-            Outcome::Published { version } | Outcome::Together { id: version } => Ok(U64(version)),
-            Outcome::Removed | Outcome::Done => Ok(U64(0)),
-            Outcome::Forbidden(violation) => Err(configurations.forbidden(violation).into()),
-            Outcome::RollingOut => Err(Refusal::RollingOut.into()),
-            Outcome::Missing => Err(not_found(key, &ReleaseKey::Formal).into()),
+        Ok(self
+            .configurations
+            .writes
+            .checked(edit, writer, self.exec)
+            .await?)
+    }
+
+    /// Returns the version that is published, or 0 after a removal. A conflict names the field of its base.
+    async fn submit(
+        self,
+        edit: CheckedEdit,
+        bases: &[Base],
+        writer: &Writer,
+    ) -> Result<Published, RequestError> {
+        let (writes, key) = (&self.configurations.writes, table_key(edit.action.key()));
+        let version = match writes
+            .submit(vec![edit], Grouping::Set, writer, self.exec)
+            .await?
+        {
+            Outcome::Published { version } => U64(version),
+            Outcome::Missing => return Err(not_found(&key, &ReleaseKey::Formal).into()),
             Outcome::Refused => {
-                check_bases(key, &configurations.table.releases(key), bases)?;
+                check_bases(&key, &writes.table.releases(&key), bases)?;
                 // Only the version 0 can come back: somebody has created the release, and removed it again.
-                Err(conflict(key, None, "baseVersion").into())
+                return Err(conflict(&key, None, "baseVersion").into());
             }
-        }
+            _ => U64(0),
+        };
+        Ok(Published { version })
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use rollcall_api_types::configurations::CutOffListeners;
 use rollcall_configs::draft::{has_key, lacks_key, table_key};
 use rollcall_configs::harm::{Harm, MAX_NAMED_LISTENERS};
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::risk::Risk;
 use rollcall_configs::secrets::{near_miss, position, references};
 use rollcall_configs::table::{Reader, Tag};
@@ -14,9 +15,9 @@ use rollcall_core::ConfigurationKey;
 use rollcall_node::Subject;
 use rollcall_runtime::executor::Executor;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::content_checks::ContentChecks;
 
-impl Configurations {
+impl ContentChecks {
     /// Refuses the first harm of a change that its writer has not allowed.
     pub(super) async fn check_harms(
         &self,
@@ -33,7 +34,7 @@ impl Configurations {
         if let Action::Promote(key, which) = action {
             Box::pin(self.check_promoted_syntax(&table_key(key), which, writer)).await?;
         }
-        if !self.vault().is_in_use() {
+        if !self.vault.is_in_use() {
             return Ok(());
         }
         let key = table_key(action.key());
@@ -73,7 +74,7 @@ impl Configurations {
         exec: &Executor,
     ) -> Result<Vec<Harm>, Refusal> {
         let mut harms = Vec::new();
-        if !self.vault().is_in_use() {
+        if !self.vault.is_in_use() {
             return Ok(harms);
         }
         if !writer.standing.allows(Risk::MisspeltReference)
@@ -82,7 +83,7 @@ impl Configurations {
         {
             harms.push(Harm::MisspeltReference(position(content, offset).0));
         }
-        if self.vault().has_secrets(key) && references::has_any(content) {
+        if self.vault.has_secrets(key) && references::has_any(content) {
             harms.extend(self.harm_to_listeners(key, audience, writer, exec).await);
         }
         Ok(harms)
@@ -92,7 +93,7 @@ impl Configurations {
     async fn has_near_miss(&self, key: &ConfigurationKey) -> Result<bool, Refusal> {
         self.store.catch_up().await?;
         match self.table.releases(key).formal() {
-            Some(formal) => Ok(near_miss(&self.text(formal.version).await?).is_some()),
+            Some(formal) => Ok(near_miss(&self.texts.text(formal.version).await?).is_some()),
             None => Ok(false),
         }
     }
@@ -107,7 +108,7 @@ impl Configurations {
         self.store.catch_up().await?;
         let gray = self.table.releases(key).get(which).map(|gray| gray.version);
         Ok(
-            match gray.is_some_and(|gray| self.vault().has_references(key, gray)) {
+            match gray.is_some_and(|gray| self.vault.has_references(key, gray)) {
                 true => self.harm_to_listeners(key, None, writer, exec).await,
                 false => None,
             },
@@ -125,7 +126,7 @@ impl Configurations {
         let releases = self.table.releases(key);
         let is_closed = releases
             .all()
-            .all(|release| self.vault().has_references(key, release.version));
+            .all(|release| self.vault.has_references(key, release.version));
         if is_closed || writer.standing.allows(Risk::CutOffListeners) {
             return None;
         }
@@ -154,7 +155,7 @@ impl Configurations {
             (Some(Audience::Tag(_)), Some(Audience::Addresses(_))) => false,
             (Some(Audience::Tag(tag)), _) => reader.tag == Tag::Own(tag.clone()),
         };
-        is_reached && !self.vault().has_references(key, present.version)
+        is_reached && !self.vault.has_references(key, present.version)
     }
 }
 

@@ -1,6 +1,7 @@
 //! How a write learns whether anybody listens. `review` answers, since that takes all members.
 
 use std::fmt::Debug;
+use std::sync::{Arc, OnceLock};
 
 use futures_util::future::BoxFuture;
 use rollcall_configs::rule_refusal::Listeners;
@@ -15,3 +16,6 @@ pub(crate) trait ListenerCensus: Debug + Send + Sync {
     /// The listeners that may not read its secrets, each with its name for people.
     fn without_secrets<'a>(&'a self, key: &'a ConfigurationKey) -> BoxFuture<'a, Vec<(Reader, String)>>;
 }
+
+/// Who finds listeners, once the node has started. Clones share it.
+pub(crate) type CensusSlot = Arc<OnceLock<Arc<dyn ListenerCensus>>>;

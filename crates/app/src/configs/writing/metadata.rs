@@ -10,7 +10,7 @@ use rollcall_core::ConfigurationKey;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
-use crate::configs::Configurations;
+use crate::configs::writing::Writes;
 
 /// New metadata of a configuration. `None` keeps a value.
 #[derive(Clone, Debug)]
@@ -23,20 +23,20 @@ pub struct MetadataChange {
     pub author: Writer,
 }
 
-impl Configurations {
+impl Writes {
     /// Publishes the present content again with other metadata, unless the content changes meanwhile. Listeners hear
     /// nothing, and the syntax is not checked again. Returns false when there is no such configuration.
     ///
     /// # Errors
-    /// As [`Configurations::publish`].
+    /// As [`Writes::publish`].
     pub async fn change_metadata(
         &self,
         key: &ConfigurationKey,
         change: MetadataChange,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
-        self.catch_up().await?;
-        let Some(found) = self.find(key, &Reader::default()).await? else {
+        self.reads.catch_up().await?;
+        let Some(found) = self.reads.find(key, &Reader::default()).await? else {
             return Ok(false);
         };
         let text = String::from_utf8(found.text.to_vec())

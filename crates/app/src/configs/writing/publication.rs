@@ -1,15 +1,18 @@
-//! Publishes a draft without a base version, as the APIs of Nacos, imports and an undo do.
+//! Publishes a draft without a base version, as the APIs of Nacos and imports do.
 
 use rollcall_configs::draft::{self, Draft, lacks_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::parts::configurations::{Action, Outcome, ReleaseKey};
 use rollcall_core::{ConfigurationKey, Limits};
 use rollcall_formats::syntax::Mode;
 use rollcall_runtime::executor::Executor;
 use tracing::warn;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::Writes;
+use crate::configs::writing::rule_checks::exemption;
+use crate::configs::writing::submit::Grouping;
 
-impl Configurations {
+impl Writes {
     /// Publishes a text. All later reads at this member see the text.
     ///
     /// # Errors
@@ -20,11 +23,11 @@ impl Configurations {
     /// The text may be published all the same.
     pub async fn publish(&self, draft: Draft, exec: &Executor) -> Result<(), Refusal> {
         let key = draft::key(&draft.namespace, &draft.group, &draft.data_id)?;
-        let draft = self.with_kind(&key, self.check_syntax(draft).await?);
+        let draft = self.with_kind(&key, self.contents.check_syntax(draft).await?);
         let is_keyless = lacks_key(&draft.data_id, &draft.attributes);
         self.publish_unchecked(draft, exec).await?;
         if is_keyless {
-            self.counts.without_key.add();
+            self.contents.counts.without_key.add();
             warn!(
                 configuration = %key,
                 "a cipher- configuration is published without a key. This server encrypts nothing: unless the client has, the \
@@ -37,7 +40,7 @@ impl Configurations {
     /// Publishes a text without the check of its syntax. A restore calls this, because it must bring back all that was once published.
     ///
     /// # Errors
-    /// As [`Configurations::publish`].
+    /// As [`Writes::publish`].
     pub async fn publish_unchecked(&self, draft: Draft, exec: &Executor) -> Result<(), Refusal> {
         self.publish_within(draft, exec.node().limits(), exec).await
     }
@@ -51,10 +54,10 @@ impl Configurations {
     ) -> Result<(), Refusal> {
         let author = draft.author.clone();
         let publication = draft.check(&self.table, limits)?;
-        match self
-            .submit_plain(Action::Publish(Box::new(publication)), &author, exec)
-            .await?
-        {
+        let edit = self
+            .checked_action(Action::Publish(Box::new(publication)), &author, exec)
+            .await?;
+        match self.submit(vec![edit], Grouping::Set, &author, exec).await? {
             Outcome::Refused => Err(Refusal::Conflict),
             _ => Ok(()),
         }
@@ -68,10 +71,14 @@ impl Configurations {
         let key = draft::key(&draft.namespace, &draft.group, &draft.data_id)?;
         let typed = self.with_kind(&key, draft.clone());
         let publication = typed.check(&self.table, exec.node().limits())?;
-        self.check_allowed(Action::Publish(Box::new(publication)), &draft.author, exec)
+        let edit = self
+            .checked_action(Action::Publish(Box::new(publication)), &draft.author, exec)
             .await?;
-        if self.settings.syntax.of(key.namespace()) == Mode::Refuse {
-            self.accepted_syntax(&key, draft.clone()).await?;
+        self.rules
+            .check_rules(edit.into(), exemption(&draft.author, exec))
+            .await?;
+        if self.contents.settings.syntax.of(key.namespace()) == Mode::Refuse {
+            self.contents.accepted_syntax(&key, draft.clone()).await?;
         }
         Ok(())
     }

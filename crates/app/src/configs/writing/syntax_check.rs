@@ -1,8 +1,8 @@
 //! Checks the syntax of a text that is published.
 
-use quick_cache::sync::Cache;
 use rollcall_configs::draft::{self, Draft, TEXT, effective_kind, is_encrypted};
 use rollcall_configs::harm::Harm;
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::risk::Risk;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{Attributes, ReleaseKey};
@@ -12,7 +12,7 @@ use rollcall_formats::warning::first_warning;
 use sha2::{Digest, Sha256};
 use tracing::warn;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::content_checks::ContentChecks;
 
 /// Length of a text whose syntax is checked at once. Longer texts are checked on another thread.
 const QUICK: usize = 4 << 10;
@@ -20,23 +20,9 @@ const QUICK: usize = 4 << 10;
 /// Longest text that is remembered as faultless, in bytes. Hashing it lets no other task run.
 const MAX_REMEMBERED: usize = 256 << 10;
 
-/// Number of texts that are remembered as faultless.
-const REMEMBERED: usize = 4_096;
-
-/// The type and the SHA-256 of long texts in which a check has found nothing. That a text is stored does not say so: it may
-/// have been published with a warning, without a check, or as another type.
-#[derive(Debug)]
-pub(crate) struct FaultlessTexts(Cache<(&'static str, [u8; 32]), ()>);
-
-impl Default for FaultlessTexts {
-    fn default() -> Self {
-        FaultlessTexts(Cache::new(REMEMBERED))
-    }
-}
-
 /// What the check of a text has found.
 #[derive(Default)]
-pub(super) struct SyntaxFindings {
+pub(crate) struct SyntaxFindings {
     pub(crate) mistake: Option<SyntaxError>,
     /// Something that only some applications misread. It never refuses a text.
     pub(crate) warning: Option<SyntaxError>,
@@ -44,7 +30,7 @@ pub(super) struct SyntaxFindings {
 
 impl SyntaxFindings {
     /// Logs the findings in a text that is published.
-    fn report(&self, configurations: &Configurations, key: &ConfigurationKey) {
+    fn report(&self, checks: &ContentChecks, key: &ConfigurationKey) {
         let (reason, text) = match (&self.mistake, &self.warning) {
             (Some(mistake), _) => (
                 mistake,
@@ -57,13 +43,13 @@ impl SyntaxFindings {
             (None, None) => return,
         };
         if self.mistake.is_some() {
-            configurations.counts.malformed.add();
+            checks.counts.malformed.add();
         }
         warn!(namespace = %key.namespace(), group = %key.group(), data_id = %key.data_id(), %reason, "{text}");
     }
 }
 
-impl Configurations {
+impl ContentChecks {
     /// Refuses a text with a wrong syntax, or logs it, as the setting for its namespace says.
     pub(crate) async fn check_syntax(&self, draft: Draft) -> Result<Draft, Refusal> {
         let key = draft::key(&draft.namespace, &draft.group, &draft.data_id)?;
@@ -122,7 +108,7 @@ impl Configurations {
             kind: Some(effective_kind(key.data_id(), &typed.unwrap_or(gray).attributes).into()),
             ..gray.attributes.clone()
         };
-        let text = String::from_utf8_lossy(&self.text(gray.version).await?).into_owned();
+        let text = String::from_utf8_lossy(&self.texts.text(gray.version).await?).into_owned();
         let draft = Draft::formal(key, text, attributes, writer.clone());
         self.accepted_syntax(key, draft).await.map(drop)
     }
@@ -150,7 +136,7 @@ impl Configurations {
             Some(present) => {
                 let typed = releases.formal().filter(|_| present.attributes.kind.is_none());
                 let kind = effective_kind(key.data_id(), &typed.unwrap_or(present).attributes);
-                let text = String::from_utf8_lossy(&self.text(present.version).await?).into_owned();
+                let text = String::from_utf8_lossy(&self.texts.text(present.version).await?).into_owned();
                 self.syntax_of(kind, text).await.0.mistake.is_none()
             }
         };
@@ -175,7 +161,7 @@ impl Configurations {
             (SyntaxFindings { mistake, warning }, text)
         };
         let (findings, text) = match is_long {
-            true => self.checks.take().await.run(check).await,
+            true => self.places.take().await.run(check).await,
             false => check(),
         };
         if let (Some(id), None, None) = (id, &findings.mistake, &findings.warning) {

@@ -1,13 +1,14 @@
 //! Finds out that a publication would change nothing, so that a job that runs again does not disturb a rollout.
 
 use rollcall_configs::draft::table_key;
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Release, ReleaseKey};
 use rollcall_runtime::executor::Executor;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::writing::Writes;
 
-impl Configurations {
+impl Writes {
     /// True when an edit publishes the text and the attributes that a release has.
     pub(crate) async fn repeats(&self, edit: &Edit, release: &Release) -> Result<bool, Refusal> {
         let Action::Publish(publication) = &edit.action else {
@@ -20,13 +21,14 @@ impl Configurations {
         let is_alike = publication.audience.is_none()
             && publication.md5 == release.md5
             && said(&attributes) == said(&release.attributes);
-        Ok(is_alike && self.text(release.version).await? == publication.text)
+        Ok(is_alike && self.reads.texts.text(release.version).await? == publication.text)
     }
 
     /// True when two releases have the same text and attributes.
     pub(crate) async fn are_alike(&self, one: &Release, other: &Release) -> Result<bool, Refusal> {
         let is_alike = one.md5 == other.md5 && said(&one.attributes) == said(&other.attributes);
-        Ok(is_alike && self.text(one.version).await? == self.text(other.version).await?)
+        Ok(is_alike
+            && self.reads.texts.text(one.version).await? == self.reads.texts.text(other.version).await?)
     }
 
     /// The version of the formal release, if the edits only publish it once more during a rollout, which that would end. Only

@@ -1,87 +1,109 @@
-//! Undoes the last change of a configuration.
+//! Takes changes back: the last one of a configuration, or each file of a set.
 
-use rollcall_configs::draft::Draft;
+use rollcall_configs::draft::{Draft, table_key};
+use rollcall_configs::refusal::Refusal;
 use rollcall_configs::table::Releases;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::configurations::{
-    Attributes, Audience, ChangeKind, Condition, Entry, ReleaseKey, first_number, version_of,
+    Action, Attributes, Audience, ChangeKind, Edit, Entry, Outcome, ReleaseKey, first_number, version_of,
 };
 use rollcall_consensus::parts::rollouts;
+use rollcall_consensus::tables::ReadRows;
 use rollcall_core::ConfigurationKey;
 use rollcall_runtime::executor::Executor;
+use smol_str::SmolStr;
 
-use crate::configs::{Configurations, Refusal};
+use crate::configs::history::is_copy;
+use crate::configs::writing::Writes;
+use crate::configs::writing::submit::{CheckedEdit, Grouping};
 
 /// Number of entries of the history that are read at a time.
 const PAGE: usize = 100;
 
-impl Configurations {
+impl Writes {
     /// Publishes the text that the configuration had before its last change. Removes a configuration that was created by
     /// its last change, and brings back one that was removed. The same holds for a gray release. Returns false when the
     /// history lacks that change.
     ///
     /// # Errors
-    /// As [`Configurations::publish`], with [`Refusal::Conflict`] when somebody else has changed the text meanwhile.
+    /// As [`Writes::publish`], with [`Refusal::Conflict`] when somebody else has changed the text meanwhile.
     pub async fn undo(
         &self,
         key: &ConfigurationKey,
         mut author: Writer,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
-        self.check_no_upstream("an undo")?;
+        self.upstream.check_none("an undo")?;
         author.standing.reverts = true;
-        let releases = self.table().releases(key);
-        let Some(last) = self.last_change(key, &releases).await? else {
+        let releases = self.table.releases(key);
+        let Some(mut last) = self
+            .last_change(key, &releases)
+            .await?
+            .filter(|last| !is_copy(last))
+        else {
             return Ok(false);
         };
-        if last.what == ChangeKind::Created {
-            // Only a copy, as from a backup or a bridge, has no address. Its last change was made elsewhere.
-            if last.which == ReleaseKey::Formal && last.by.ip.is_empty() {
-                return Ok(false);
-            }
-            return self.undo_creation(key, last.which, author, exec).await;
-        }
-        if last.which == ReleaseKey::Beta {
+        if last.which == ReleaseKey::Beta && last.what != ChangeKind::Created {
             let (stored_key, id) = (last.key.clone(), last.release.id);
-            if self
-                .history
-                .read(move |rows| rollouts::has_made(rows, &stored_key, id))
-                .await?
-            {
+            let is_of_rollout = move |rows: &dyn ReadRows| rollouts::has_made(rows, &stored_key, id);
+            if self.history.read_rows(is_of_rollout).await? {
                 if last.what == ChangeKind::Removed {
                     return Err(Refusal::WithdrawnRollout);
                 }
                 // All steps of a rollout are one change.
-                return self.undo_creation(key, last.which, author, exec).await;
+                last.what = ChangeKind::Created;
             }
         }
-        let text = self.text(last.release.version).await?;
-        let (addresses, tag) = match last.release.audience {
-            Some(Audience::Addresses(addresses)) => (Some(addresses), None),
-            Some(Audience::Tag(tag)) => (None, Some(tag)),
-            None => (None, None),
+        let present = releases.get(&last.which).map_or(0, |now| now.version);
+        let edit = self.reverting(&last, present, None, &author, exec).await?;
+        match self.submit(vec![edit], Grouping::Set, &author, exec).await? {
+            Outcome::Refused | Outcome::Missing => Err(Refusal::Conflict),
+            _ => Ok(true),
+        }
+    }
+
+    /// The edit that takes the change of one file back, if its release still has the version `present`.
+    pub(crate) async fn reverting(
+        &self,
+        change: &Entry,
+        present: u64,
+        note: Option<SmolStr>,
+        writer: &Writer,
+        exec: &Executor,
+    ) -> Result<CheckedEdit, Refusal> {
+        let Entry {
+            key, which, release, ..
+        } = change;
+        let action = if change.what == ChangeKind::Created {
+            Action::Remove(key.clone(), which.clone())
+        } else {
+            let (key, text) = (table_key(key), self.reads.texts.text(release.version).await?);
+            let attributes = self.restoring(&key, which, release.attributes.clone());
+            let mut draft = Draft::formal(
+                &key,
+                String::from_utf8_lossy(&text).into_owned(),
+                attributes,
+                writer.clone(),
+            );
+            match release.audience.clone() {
+                Some(Audience::Addresses(addresses)) => draft.addresses = Some(addresses),
+                Some(Audience::Tag(tag)) => draft.tag = Some(tag),
+                None => {}
+            }
+            let draft = self.contents.check_syntax(draft).await?;
+            Action::Publish(Box::new(draft.check(&self.table, exec.node().limits())?))
         };
-        let attributes = self.restoring(key, &last.which, last.release.attributes);
-        let draft = Draft {
-            namespace: key.namespace().to_owned(),
-            group: key.group().to_owned(),
-            data_id: key.data_id().to_owned(),
-            text: String::from_utf8_lossy(&text).into_owned(),
-            attributes,
-            addresses,
-            tag,
-            condition: match releases.get(&last.which) {
-                Some(now) => Condition::Md5(now.md5_text()),
-                None => Condition::Absent,
-            },
-            author,
+        let edit = Edit {
+            action,
+            base: vec![(which.clone(), present)],
+            note,
+            origin: self.history.authorship(writer, exec),
         };
-        self.publish(draft, exec).await?;
-        Ok(true)
+        self.checked(edit, writer, exec).await
     }
 
     /// The attributes with which a publication brings back these former ones.
-    pub(crate) fn restoring(
+    fn restoring(
         &self,
         key: &ConfigurationKey,
         which: &ReleaseKey,
@@ -99,27 +121,12 @@ impl Configurations {
         attributes
     }
 
-    /// Removes a release. It is a conflict if somebody else was faster.
-    async fn undo_creation(
-        &self,
-        key: &ConfigurationKey,
-        which: ReleaseKey,
-        author: Writer,
-        exec: &Executor,
-    ) -> Result<bool, Refusal> {
-        if self.remove(key, which, author, exec).await? {
-            Ok(true)
-        } else {
-            Err(Refusal::Conflict)
-        }
-    }
-
     /// The entry about the last change. Skips publications that have changed nothing, such as a repeated request.
     async fn last_change(&self, key: &ConfigurationKey, now: &Releases) -> Result<Option<Entry>, Refusal> {
         let mut ended_gray: Option<Entry> = None;
         let mut is_write_whole = true;
-        for numbers in self.history(key).await?.chunks(PAGE) {
-            for (number, entry) in self.entries(numbers.to_vec()).await? {
+        for numbers in self.history.numbers(key).await?.chunks(PAGE) {
+            for (number, entry) in self.history.entries(numbers.to_vec()).await? {
                 let former = (
                     &entry.release.md5,
                     &entry.release.attributes,

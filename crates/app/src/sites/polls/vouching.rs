@@ -90,7 +90,7 @@ pub async fn keep_grace(app: Application) {
 }
 
 fn awaits_import(app: &Application) -> bool {
-    app.configurations().check_imported().is_err()
+    app.configurations().copies.check_imported().is_err()
 }
 
 fn may_have_old_store(app: &Application) -> bool {

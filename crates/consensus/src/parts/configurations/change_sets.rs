@@ -9,8 +9,6 @@ use super::history::first_number;
 use crate::parts::table_numbers::{CHANGE_SETS, CONFIGURATION_HISTORY};
 use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
 
-/// The level of each command about several files.
-pub const LEVEL: u8 = 12;
 /// Largest number of rows that one set removes.
 const REMOVED_AT_A_TIME: usize = 16;
 

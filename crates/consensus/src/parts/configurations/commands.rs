@@ -8,38 +8,20 @@ use crate::parts::rollouts::{edit_beside, has_gray_release};
 use crate::tables::{ReadRows, RowsError, Tables};
 
 impl Command {
-    /// The same change, for which these reasons count against rules. Only a batch can name any.
-    #[must_use]
-    pub fn with_exemption(self, exemption: Exemption) -> Command {
-        let edits = match self {
-            Command::Publish(publication, origin) => vec![Edit::plain(Action::Publish(publication), origin)],
-            Command::Remove(key, which, origin) => vec![Edit::plain(Action::Remove(key, which), origin)],
-            Command::Promote(key, which, origin) => vec![Edit::plain(Action::Promote(key, which), origin)],
-            Command::Edit(wanted) => vec![*wanted],
-            Command::Batch(edits, _) => edits,
-            Command::BatchWithInstances(edits, _, instances) => {
-                return Command::BatchWithInstances(edits, exemption, instances);
-            }
-            Command::RuledBatch(edits, _, instances) => {
-                return Command::RuledBatch(edits, exemption, instances);
-            }
-            Command::Together(edits, _) => return Command::Together(edits, exemption),
-            Command::Complete
-            | Command::SetRule(_)
-            | Command::SetEnforcingRule(_)
-            | Command::RemoveRule(_)
-            | Command::Evict(_)
-            | Command::Mark(_) => return self,
-        };
-        Command::Batch(edits, exemption)
-    }
-
-    /// Does what the command says.
+    /// Does what the command says. Edits are written as `RuledBatch` or `Together`; their other commands are in the logs of earlier releases.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        let alone = |edit| Command::Batch(vec![edit], Exemption::default());
         match self {
-            Command::Publish(..) | Command::Remove(..) | Command::Promote(..) | Command::Edit(_) => {
-                self.with_exemption(Exemption::default()).apply(tables)
+            Command::Publish(publication, by) => {
+                alone(Edit::plain(Action::Publish(publication), by)).apply(tables)
             }
+            Command::Remove(key, which, by) => {
+                alone(Edit::plain(Action::Remove(key, which), by)).apply(tables)
+            }
+            Command::Promote(key, which, by) => {
+                alone(Edit::plain(Action::Promote(key, which), by)).apply(tables)
+            }
+            Command::Edit(edit) => alone(*edit).apply(tables),
             Command::Batch(edits, exemption) => {
                 Command::BatchWithInstances(edits, exemption, Vec::new()).apply(tables)
             }

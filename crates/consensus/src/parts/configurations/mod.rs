@@ -45,10 +45,6 @@ pub use self::reverts::was_undone;
 use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};
 use crate::parts::instances;
 
-/// The level of [`Command::Evict`].
-pub const EVICTION_LEVEL: u8 = 8;
-/// The level of [`Command::Mark`].
-pub const MARK_LEVEL: u8 = 12;
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
 
@@ -239,8 +235,9 @@ impl Command {
     }
 }
 
+#[cfg(test)]
 impl From<Edit> for Command {
-    /// The command of the lowest level that does the edit.
+    /// The command with which the first releases have written the edit.
     fn from(edit: Edit) -> Self {
         if !edit.base.is_empty() || edit.note.is_some() {
             return Command::Edit(Box::new(edit));

@@ -429,7 +429,6 @@ fn a_late_mark_of_a_missing_name_changes_nothing_and_marks_keep_their_bytes() {
         );
     }
     let command = parts::Command::from(Command::Mark(vec![(key("b"), Missing(7))]));
-    assert_eq!(command.level(), 12);
     let name = postcard::to_vec(&key("b")).unwrap();
     let bytes = postcard::to_vec(&command).unwrap();
     assert_eq!(bytes, [&[1, 12, 1], &name[..], &[0, 7]].concat());
@@ -495,14 +494,13 @@ fn spared_entries_stay_also_above_the_budget() {
 }
 
 #[test]
-fn an_eviction_keeps_its_bytes_and_its_level() {
+fn an_eviction_keeps_its_bytes() {
     let command = parts::Command::from(Command::Evict(vec![256, 513]));
     assert_eq!(hex(&postcard::to_vec(&command).unwrap()), "010b0280028104");
-    assert_eq!(command.level(), 8);
 }
 
 #[test]
-fn a_reserved_group_has_its_level_keeps_no_former_text_and_gives_way_first() {
+fn a_reserved_group_keeps_no_former_text_and_gives_way_first() {
     let (mut world, reserved) = (
         World::new(),
         Key {
@@ -518,8 +516,4 @@ fn a_reserved_group_has_its_level_keeps_no_former_text_and_gives_way_first() {
     assert_eq!(world.n_rows(table_numbers::CONFIGURATION_TEXTS), 55 + 1);
     world.evict_to(59 * 258);
     assert!(entries(&world.rows, &reserved).unwrap().is_empty() && world.history("busy").len() > 50);
-    let removal = Command::Remove(reserved, ReleaseKey::Formal, origin(1, KEPT));
-    for command in [removal.clone().with_exemption(Exemption::default()), removal] {
-        assert_eq!(parts::Command::from(command).level(), 11);
-    }
 }

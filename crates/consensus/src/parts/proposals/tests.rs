@@ -236,13 +236,12 @@ pub(crate) fn forms() -> Vec<(&'static str, Vec<u8>)> {
 #[test]
 fn a_rule_holds_for_the_commands_of_a_member_that_has_not_seen_it() {
     let mut world = World::with_rule(true, false);
-    for (edit, level) in [
-        (publication("a", "4"), 1),
-        (plain(Action::Remove(key("a"), ReleaseKey::Formal)), 1),
-        (plain(Action::Promote(key("a"), ReleaseKey::Beta)), 1),
-        (on_base(3, publication("a", "4")), 2),
+    for edit in [
+        publication("a", "4"),
+        plain(Action::Remove(key("a"), ReleaseKey::Formal)),
+        plain(Action::Promote(key("a"), ReleaseKey::Beta)),
+        on_base(3, publication("a", "4")),
     ] {
-        assert_eq!(parts::Command::Configurations(edit.clone().into()).level(), level);
         assert!(matches!(world.edit(edit.into()), Edited::Forbidden(_)));
     }
 }
@@ -524,7 +523,7 @@ fn the_commands_that_name_a_reach_have_level_6_and_their_bytes_never_change() {
         ),
     ];
     for (command, bytes) in forms {
-        assert_eq!((command.level(), postcard::to_vec(&command).unwrap()), (6, bytes));
+        assert_eq!(postcard::to_vec(&command).unwrap(), bytes);
     }
     let mut world = World::with_rule(true, false);
     world.keep(opening("ann", "4", None));

@@ -178,7 +178,6 @@ fn a_rollout_needs_its_base_and_has_the_only_gray_release() {
 
 #[test]
 fn a_new_configuration_is_absent_after_a_withdrawal_and_there_after_a_promotion() {
-    assert_eq!(start(0).level(), 6);
     for (end, left) in [
         (update(1, Effect::Withdraw), vec![]),
         (update(1, Effect::Promote), vec![2]),

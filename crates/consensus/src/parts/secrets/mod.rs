@@ -57,9 +57,6 @@ pub enum Escaping {
     V2,
 }
 
-/// The level of members that know [`Escaping::V2`].
-pub const ESCAPING_LEVEL: u8 = 8;
-
 /// An encrypted value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ciphertext {

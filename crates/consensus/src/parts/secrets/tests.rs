@@ -316,32 +316,16 @@ fn secrets_and_a_bridge_exclude_each_other() {
 }
 
 #[test]
-fn secrets_and_their_permissions_wait_for_all_members() {
-    use parts::users::{Command as Users, Grant, Row};
-    let level = |resource: &str| {
-        let grant = Grant {
-            role: "r".into(),
-            resource: resource.into(),
-            action: "r".into(),
-        };
-        parts::Command::from(Users::Add(Row::Grant(grant, 1))).level()
-    };
-    assert_eq!([level("a:b:secret/c"), level("a:b:config/c:secret/d")], [6, 1]);
-    assert_eq!(parts::Command::from(Command::Destroy(id(1))).level(), 6);
-}
-
-#[test]
-fn class_and_escaping_need_their_levels_and_outlast_the_log_and_a_reencryption() {
-    for (class, escaping, level, suffix) in [
-        (Class::Verbatim, Escaping::V1, 6, &[][..]),
-        (Class::Simple, Escaping::V1, 7, &[1]),
-        (Class::Text, Escaping::V1, 7, &[2]),
-        (Class::Text, Escaping::V2, 8, &[2, 1]),
+fn class_and_escaping_outlast_the_log_and_a_reencryption() {
+    for (class, escaping, suffix) in [
+        (Class::Verbatim, Escaping::V1, &[][..]),
+        (Class::Simple, Escaping::V1, &[1]),
+        (Class::Text, Escaping::V1, &[2]),
+        (Class::Text, Escaping::V2, &[2, 1]),
     ] {
         let stated = |nonce| version(nonce).with_class(class).with_escaping(escaping);
         for command in [Command::adding, Command::restoring] {
             let command = parts::Command::from(command(id(1), stated(1)));
-            assert_eq!(command.level(), level);
             let logged = postcard::to_vec(&command).unwrap();
             let mut world = World::default();
             world.write(postcard::from_bytes::<parts::Command>(&logged).unwrap());

@@ -135,22 +135,6 @@ impl Command {
         })
     }
 
-    /// True for a command about users or groups of LDAP and OIDC.
-    pub(super) fn is_about_providers(&self) -> bool {
-        matches!(self.key(), Key::External(_) | Key::GroupRole(_))
-    }
-
-    /// True for a command that writes a permission of the kind `secret`.
-    pub(super) fn grants_secrets(&self) -> bool {
-        let (Command::Add(Row::Grant(grant, _)) | Command::Restore(Row::Grant(grant, _))) = self else {
-            return false;
-        };
-        grant
-            .resource
-            .split_once('/')
-            .is_some_and(|(head, _)| head.ends_with(":secret"))
-    }
-
     /// Does what the command says.
     pub(super) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
         let key = self.key();

@@ -113,7 +113,6 @@ fn the_maker_of_a_token_follows_a_row_that_earlier_releases_read() {
     });
     assert_eq!(Command::Add(Row::Machine(plain.clone())).with_maker(), None);
     let (mut store, add) = (Store::default(), Command::Add(made.clone()).with_maker().unwrap());
-    assert_eq!(crate::Command::Users(add.clone()).level(), 5);
     let bytes = postcard::to_vec(&add).unwrap();
     assert_eq!(bytes, b"\x07\x01m\x01h\0\0\x02\0\x01u\0");
     store.after(postcard::from_bytes(&bytes).unwrap());
@@ -144,7 +143,6 @@ fn bind(provider: Provider, name: &str, former: &str, subject: &str) -> Command 
 #[test]
 fn a_name_has_one_subject_and_a_subject_has_one_name() {
     let (mut store, first) = (Store::default(), bind(Provider::Ldap, "a", "", "1"));
-    assert_eq!(crate::Command::Users(first.clone()).level(), 6);
     assert_eq!(postcard::to_vec(&first).unwrap(), b"\x08\x01a\0\x011\0\0\0\x02");
     store.after(Command::Add(Row::User(administrator("a"))));
     for (command, passes) in [

@@ -214,7 +214,6 @@ fn a_skip_drops_one_event_once_and_ends_the_pause() {
         (1, 1, 9)
     );
     assert_eq!((after.n_failures, after.not_before), (0, 14));
-    assert_eq!(crate::Command::Webhooks(skip(1, Waiting::Message(0))).level(), 4);
 }
 
 #[test]

@@ -109,6 +109,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
                 .filter_map(|(key, heard)| Some((key.clone(), heard.md5?)));
             let kept = app
                 .configurations()
+                .copies
                 .copies_to_keep(copies.collect(), &reader, exec.now())
                 .await;
             changed.retain(|(key, _)| !kept.contains(key));

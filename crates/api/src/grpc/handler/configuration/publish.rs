@@ -72,7 +72,7 @@ impl<'a> Request<'a> for ConfigPublishRequest<'a> {
         };
         let app = context.app.clone();
         Ok(Box::pin(async move {
-            app.configurations().publish(draft, app.executor()).await?;
+            app.configurations().writes.publish(draft, app.executor()).await?;
             Ok([OK_HEAD, OK_TAIL].concat().into())
         }))
     }

@@ -74,7 +74,7 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
         {
             listeners.read(context.connection.id, &key, md5);
         }
-        if let Some(found) = app.configurations().find_now(&key, &reader) {
+        if let Some(found) = app.configurations().reads.find_now(&key, &reader) {
             let query = Query {
                 key: &key,
                 reader: &reader,
@@ -85,7 +85,7 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
         }
         let identity = identity.clone();
         Ok(Reply::Later(Box::pin(async move {
-            let found = app.configurations().find(&key, &reader).await?;
+            let found = app.configurations().reads.find(&key, &reader).await?;
             let query = Query {
                 key: &key,
                 reader: &reader,

@@ -48,6 +48,7 @@ impl<'a> Request<'a> for ConfigRemoveRequest<'a> {
         Ok(Box::pin(async move {
             // A configuration that does not exist is removed already.
             app.configurations()
+                .writes
                 .remove(&key, which, author, app.executor())
                 .await?;
             Ok([OK_HEAD, OK_TAIL].concat().into())

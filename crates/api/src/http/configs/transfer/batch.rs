@@ -22,7 +22,7 @@ handlers! {
 /// 400 for a body of another form. 503 when the store does not take a text; then the same batch may come again.
 async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, body) = (app.exec(), params.body().clone());
-    let alone = app.configurations().may_transfer().await;
+    let alone = app.configurations().transfers.may_transfer().await;
     let (batch, _alone) = app
         .application()
         .scans()
@@ -56,7 +56,7 @@ async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let imported = Imported {
         outcomes: import.publish_all(items).await?,
         message_limit: exec.node().limits().max(Limit::Message),
-        awaits_import: app.configurations().check_imported().is_err(),
+        awaits_import: app.configurations().copies.check_imported().is_err(),
         replaces_database: app.configurations().replaces_database(),
     };
     Ok(Reply::value(params.api(), &imported))

@@ -82,7 +82,11 @@ fn nothing_written(code: Code, message: &str) -> Reply {
 pub(crate) async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let is_old = params.api() == Api::V1 && !params.choice("exportV2", false)?;
     let wanted = Wanted::read(app, params, None, false)?;
-    let place = app.configurations().may_export(params.sender().from).await;
+    let place = app
+        .configurations()
+        .transfers
+        .may_export(params.sender().from)
+        .await;
     let (table, ids) = (app.configurations().table(), params.get("ids"));
     let found = match ids {
         Some(ids) => {
@@ -99,7 +103,7 @@ pub(crate) async fn export(app: &HttpApp, params: &Params) -> Result<Reply, Http
     } else {
         ExportForm::Nacos2
     };
-    let body = app.configurations().export(found, form, place).await?;
+    let body = app.configurations().transfers.export(found, form, place).await?;
     let digits: String = timestamp(app.exec().now().wall)
         .chars()
         .filter(char::is_ascii_digit)
@@ -227,7 +231,7 @@ async fn clone_to(app: &HttpApp, params: &Params, target: Option<&str>) -> Resul
 /// # Errors
 /// 503 when the store does not take this.
 async fn complete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    app.configurations().declare_complete().await?;
+    app.configurations().copies.declare_complete().await?;
     Ok(Reply::done(params.api()))
 }
 

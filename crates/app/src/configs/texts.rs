@@ -4,12 +4,13 @@
 use bytes::Bytes;
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
+use rollcall_configs::refusal::Refusal;
 use rollcall_consensus::parts::configurations as part;
 use rollcall_consensus::{Store, StoreError};
 use rollcall_platform::work_limit::WorkLimit;
 use rollcall_wire::json;
 
-use crate::configs::reading::disk_reads::DiskReads;
+use crate::configs::disk_reads::DiskReads;
 use crate::support::weighted_cache::weighted_cache;
 
 /// Length of a text for which the cache makes room at the start.
@@ -98,6 +99,14 @@ impl Texts {
             Err(Missing::Gone) => Ok(None),
             Err(Missing::Unread(error)) => Err(error),
         }
+    }
+
+    /// The text of a version, also of a former one.
+    ///
+    /// # Errors
+    /// [`Refusal::Store`], also when the history has just dropped the text.
+    pub async fn text(&self, version: u64) -> Result<Bytes, Refusal> {
+        Ok(self.read(version).await?.ok_or(StoreError::JustRemoved)?)
     }
 
     /// The places for reads from the disk.
