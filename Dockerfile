@@ -12,8 +12,6 @@ ARG SYSTEM_BASE=debian:bookworm-slim
 FROM ${BUILD_BASE} AS build
 WORKDIR /source
 COPY . .
-# Symbols would take a fifth of the image. The message of a panic still names its file and line.
-ENV CARGO_PROFILE_RELEASE_STRIP=symbols
 # The commit that `rollcall --version` names. The context has only the references of a clone, and none of a worktree:
 # there, pass --build-arg SOURCE_COMMIT="$(git rev-parse --short=12 HEAD)".
 ARG SOURCE_COMMIT

@@ -107,9 +107,11 @@ debug_program() {
   printf '%s\n' "$target/debug/rollcall"
 }
 
-# optimised_program: builds the program as `cargo install` does, and prints its path
+# optimised_program: builds the program as `cargo install` does, and prints its path. It keeps the symbols, by which the
+# instruction counts find functions.
 optimised_program() {
-  cargo build --release --locked -p rollcall-server >&2 || die "the program cannot be built"
+  cargo build --release --locked -p rollcall-server --config 'profile.release.package.rollcall-server.strip = "debuginfo"' >&2 ||
+    die "the program cannot be built"
   printf '%s\n' "$target/release/rollcall"
 }
 

@@ -34,8 +34,10 @@ def main(program, commit):
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     version = subprocess.run([program, "--version"], check=True, capture_output=True, text=True).stdout
     assert commit in version, version
-    symbols = subprocess.run(["nm", "--demangle", program], check=True, capture_output=True, text=True).stdout
-    assert "rollcall_core::registry::" in symbols, "a backtrace would have no names"
+    symbols = subprocess.run(["nm", program], check=True, capture_output=True, text=True).stdout
+    assert not symbols, "the program has symbols"
+    with open(program, "rb") as file:
+        assert b"crates/core/src/registry/" in file.read(), "a panic would not name its file"
     with tempfile.TemporaryDirectory() as folder, subprocess.Popen([program], cwd=folder, env={}) as node:
         try:
             assert ask("/ns/instance", "serviceName=orders&ip=10.0.0.7&port=80") == "ok"
