@@ -1,4 +1,4 @@
-"""Tests the program that `cargo install --git` has built: it is small, names its commit and functions, and serves.
+"""Tests the program that `cargo install --git` has built: it is small, names its commit, and serves.
 
 Needs a network of its own.
 
