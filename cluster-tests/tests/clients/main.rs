@@ -27,6 +27,8 @@ mod rolling_restart;
 #[cfg(feature = "all")]
 mod secrets;
 #[cfg(feature = "all")]
+mod single_address;
+#[cfg(feature = "all")]
 mod tls;
 
 use std::collections::BTreeSet;

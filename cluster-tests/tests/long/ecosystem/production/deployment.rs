@@ -185,7 +185,7 @@ impl<'a> Deployment<'a> {
 
 impl Pod {
     /// Runs the hook, and sends SIGTERM. Both must be done before Kubernetes would kill the pod.
-    async fn stop(self) -> Result<()> {
+    pub(super) async fn stop(self) -> Result<()> {
         let began = Instant::now();
         if let Some(hook) = self.hook {
             let output = binary::output(hook).await?;

@@ -139,6 +139,28 @@ async fn deployments_of_spring_without_the_hook_fail_calls() -> Result<()> {
     Ok(())
 }
 
+/// DI-3
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh ecosystem"]
+async fn the_hook_of_a_canary_with_a_changed_weight_fails_no_call() -> Result<()> {
+    let installation = Installation::start("spring").await?;
+    let mut pay = installation.add("pay", SPRING_PAY, PAY).await?;
+    let mut orders = installation.add("orders", SPRING_ORDERS, ORDERS).await?;
+    let mut pods = pay.ready_replicas().await?;
+    let caller = orders.ready_pod().await?;
+    SPRING.reaches(&caller.app, &pods).await;
+
+    let canary = pods.pop().context("no pod")?;
+    let weigh = format!("rollcall weight pay {} 0.5 -n prod", canary.ip);
+    installation.host()?.run(&weigh).await?;
+    let from = Instant::now();
+    canary.stop().await?;
+    SPRING.reaches(&caller.app, &pods).await;
+    let calls = caller.app.record().since(from);
+    calls.at_least(100, SPRING.vias)?;
+    calls.none_failed()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh ecosystem"]
 async fn spring_starts_without_the_first_node_and_outlives_each_node() -> Result<()> {
