@@ -2,7 +2,7 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `client_id`, `row`, `listing`, `overrides`, `record`, `data_kind`, `released_forms`, `namespace_drain`, `operation`, `entry_ops`, `sizes`, `turn`, `selection`, `write_checks`, `tombstone_expiry` | plain types |
+//! | `client_id`, `row`, `listing`, `overrides`, `sizes`, `write_checks`, `record`, `data_kind`, `released_forms`, `namespace_drain`, `operation`, `entry_ops`, `turn`, `selection`, `tombstone_expiry` | plain types |
 //! | `tombstones`, `masks`, `further_entries`, `address_filter`, `last_reads`, `publisher_counts`, `answer_budget`, `compressed_text`, `compressed_lists`, `chunk`, `service`, `view`, `service_table`, `distinct_addresses`, `host_texts`, `list_compression`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together. It has the writes; a read that needs one part is a method of that part |
 //! | `targets` | the row that an address means |

@@ -11,6 +11,7 @@ use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
 use crate::registry::overrides::Override;
 use crate::registry::record::{Record, RecordKey};
+use crate::registry::sizes::NUMBERS;
 
 /// Content of a versioned row. The version with the greatest stamp wins on every member.
 #[derive(Clone, PartialEq, Debug)]
@@ -156,6 +157,34 @@ impl RowOp {
             RowOp::Record { key, .. } => Some(key.subject()),
             RowOp::ClientGone { .. } => None,
         }
+    }
+
+    /// Size of the operation, in bytes.
+    pub fn size(&self) -> usize {
+        let texts = match self {
+            RowOp::Publish {
+                service, instance, ..
+            } => service.size() + instance.size(),
+            RowOp::Withdraw { service, row, .. } => service.size() + row.size(),
+            RowOp::ClientGone { .. } => 0,
+            RowOp::Versioned {
+                service, row, value, ..
+            } => {
+                let value = match value {
+                    VersionedValue::Beat(instance) | VersionedValue::Mirror(Some(instance)) => {
+                        instance.size()
+                    }
+                    VersionedValue::Override(over) => over.metadata.size(),
+                    VersionedValue::NoBeat { .. }
+                    | VersionedValue::NoOverride
+                    | VersionedValue::Mirror(None)
+                    | VersionedValue::NoMirror => 0,
+                };
+                service.size() + row.size() + value
+            }
+            RowOp::Record { key, record, .. } => key.size() + record.as_ref().map_or(0, Record::size),
+        };
+        texts + NUMBERS
     }
 
     /// The provenance as far as the operation itself shows it, for operations that come without one.

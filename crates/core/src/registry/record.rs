@@ -5,10 +5,14 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use crate::clock::Millis;
+use crate::limit_table::Limit;
 use crate::model::instance::RowKey;
+use crate::model::limits;
 use crate::model::metadata::Metadata;
 use crate::model::service_key::N_BUCKETS;
 use crate::model::service_key::ServiceKey;
+use crate::registry::sizes::text_size;
+use crate::registry::write_checks::{Refusal, WriteChecks};
 
 /// Key of a record.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -155,6 +159,20 @@ impl RecordKey {
         }
     }
 
+    /// Size of the key, in bytes.
+    pub fn size(&self) -> usize {
+        match self {
+            RecordKey::Namespace(name) | RecordKey::Switch(name) => text_size(name),
+            RecordKey::ListGuard(Guarded::Namespace(id)) => text_size(id),
+            RecordKey::Service(service) | RecordKey::ListGuard(Guarded::Service(service)) => service.size(),
+            RecordKey::Cluster(service, cluster) => service.size() + text_size(cluster),
+            RecordKey::Quarantine(service, rows) => {
+                service.size() + text_size(&rows.ip) + rows.cluster.as_deref().map_or(0, text_size)
+            }
+            RecordKey::Health(service, row) => service.size() + row.size(),
+        }
+    }
+
     /// A unique text for the key, the same on every member and in every version.
     pub fn text(&self) -> String {
         match self {
@@ -201,9 +219,83 @@ impl RecordKey {
     }
 }
 
+impl Record {
+    /// Size of the content, in bytes.
+    pub fn size(&self) -> usize {
+        match self {
+            Record::Namespace(settings) => text_size(&settings.name) + text_size(&settings.description),
+            Record::Service(settings) => settings.metadata.size() + text_size(&settings.selector),
+            Record::Cluster(settings) => settings.metadata.size() + text_size(&settings.health_checker),
+            Record::Quarantine(why) => text_size(&why.reason),
+            Record::ListGuard(_) | Record::Health(_) => 0,
+            Record::Switch(value) => text_size(value),
+        }
+    }
+}
+
+impl WriteChecks<'_> {
+    /// Checks a setting of operators.
+    ///
+    /// # Errors
+    /// [`Refusal`] with the first broken rule.
+    pub fn check_record(&self, key: &RecordKey, record: &Record) -> Result<(), Refusal> {
+        self.limits
+            .check(Limit::RecordBytes, key.size() + record.size())?;
+        match (key, record) {
+            (RecordKey::Namespace(id), Record::Namespace(settings)) => {
+                limits::check_namespace(id)?;
+                limits::check_namespace_name(&settings.name)?;
+                Ok(limits::check_namespace_desc(&settings.description)?)
+            }
+            (_, Record::Service(settings)) => self.check_metadata(&settings.metadata),
+            (_, Record::Cluster(settings)) => self.check_metadata(&settings.metadata),
+            _ => Ok(()),
+        }
+    }
+}
+
 impl HiddenRows {
     /// True when the quarantine hides this row.
     pub fn has(&self, ip: &str, port: u16, cluster: &str) -> bool {
         self.ip == ip && self.port == port && self.cluster.as_ref().is_none_or(|c| c == cluster)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::limit_table::Limits;
+
+    #[test]
+    fn records_have_a_size_too() {
+        let checks = WriteChecks {
+            limits: &Limits::default(),
+            metadata_limit: 1024,
+        };
+        let check = |length: usize| {
+            let record = Record::Switch("x".repeat(length).into());
+            checks.check_record(&RecordKey::Switch("s".into()), &record)
+        };
+        assert_eq!(check(60_000), Ok(()));
+        assert!(check(66_000).is_err());
+    }
+
+    #[test]
+    fn a_namespace_follows_the_rules_of_nacos() {
+        let checks = WriteChecks {
+            limits: &Limits::default(),
+            metadata_limit: 1024,
+        };
+        let check = |name: &str, length: usize| {
+            let settings = NamespaceSettings {
+                name: name.into(),
+                description: "x".repeat(length).into(),
+            };
+            let record = Record::Namespace(Arc::new(settings));
+            checks.check_record(&RecordKey::Namespace("n".into()), &record)
+        };
+        assert_eq!(check("n", 256), Ok(()));
+        assert!(check("n", 257).is_err());
+        assert!(check("R&D", 0).is_err());
     }
 }

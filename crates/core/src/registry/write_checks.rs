@@ -1,12 +1,12 @@
 //! Checks of everything that clients and operators write, whatever way it comes in.
 //!
-//! A row or a record that passes them fits into a message between members, and official clients can read it.
+//! A row or a record that passes them fits into a message between members, and official clients can read it. The rules
+//! for records stand with their kinds, in `record.rs`.
 
 use crate::limit_table::{AboveLimit, Limit, Limits};
 use crate::model::instance::{Instance, KEY_BEAT_INTERVAL, KEY_BEAT_TIMEOUT, KEY_DELETE_TIMEOUT, is_number};
-use crate::model::limits::{self, Violation, metadata_length, metadata_too_long};
+use crate::model::limits::{Violation, metadata_length, metadata_too_long};
 use crate::model::metadata::Metadata;
-use crate::registry::record::{Record, RecordKey};
 
 /// The checks, with the limits of a node.
 #[derive(Clone, Copy, Debug)]
@@ -69,25 +69,6 @@ impl WriteChecks<'_> {
         Ok(())
     }
 
-    /// Checks a setting of operators.
-    ///
-    /// # Errors
-    /// [`Refusal`] with the first broken rule.
-    pub fn check_record(&self, key: &RecordKey, record: &Record) -> Result<(), Refusal> {
-        self.limits
-            .check(Limit::RecordBytes, key.size() + record.size())?;
-        match (key, record) {
-            (RecordKey::Namespace(id), Record::Namespace(settings)) => {
-                limits::check_namespace(id)?;
-                limits::check_namespace_name(&settings.name)?;
-                Ok(limits::check_namespace_desc(&settings.description)?)
-            }
-            (_, Record::Service(settings)) => self.check_metadata(&settings.metadata),
-            (_, Record::Cluster(settings)) => self.check_metadata(&settings.metadata),
-            _ => Ok(()),
-        }
-    }
-
     /// Checks a row that readers see before and after a change by an operator. A row may not grow above the limits of a
     /// registration. A change that makes it no longer is always allowed.
     ///
@@ -123,12 +104,9 @@ fn check_name(param: &'static str, text: &str) -> Result<(), Violation> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use smol_str::SmolStr;
 
     use super::*;
-    use crate::registry::record::NamespaceSettings;
 
     fn with(key: &str, value: &str) -> Instance {
         Instance {
@@ -193,39 +171,6 @@ mod tests {
             assert_eq!(refusal(&with(key, "86400000")), "");
             assert_eq!(refusal(&with(key, "not a number")), "");
         }
-    }
-
-    #[test]
-    fn records_have_a_size_too() {
-        let checks = WriteChecks {
-            limits: &Limits::default(),
-            metadata_limit: 1024,
-        };
-        let check = |length: usize| {
-            let record = Record::Switch("x".repeat(length).into());
-            checks.check_record(&RecordKey::Switch("s".into()), &record)
-        };
-        assert_eq!(check(60_000), Ok(()));
-        assert!(check(66_000).is_err());
-    }
-
-    #[test]
-    fn a_namespace_follows_the_rules_of_nacos() {
-        let checks = WriteChecks {
-            limits: &Limits::default(),
-            metadata_limit: 1024,
-        };
-        let check = |name: &str, length: usize| {
-            let settings = NamespaceSettings {
-                name: name.into(),
-                description: "x".repeat(length).into(),
-            };
-            let record = Record::Namespace(Arc::new(settings));
-            checks.check_record(&RecordKey::Namespace("n".into()), &record)
-        };
-        assert_eq!(check("n", 256), Ok(()));
-        assert!(check("n", 257).is_err());
-        assert!(check("R&D", 0).is_err());
     }
 
     #[test]
