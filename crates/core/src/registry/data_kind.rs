@@ -1,10 +1,10 @@
-//! The trait of the kinds of operator data that features keep for themselves.
+//! The trait of the kinds of operator data that are stored inside the records of another kind.
 
 use crate::registry::record::{Record, RecordKey};
 
-/// A kind of operator data. It maps typed keys and values to records, which gives them replication without a quorum, repair,
-/// storage on disk and a place in backups. Features read and write them through
-/// [`Registry::table`](crate::Registry::table).
+/// A kind of operator data with one of the released forms. It maps typed keys and values to records, which gives them replication
+/// without a quorum, repair, storage on disk and a place in backups. Features read and write them through
+/// [`Registry::table`](crate::Registry::table). A new kind is a [`RecordKind`](crate::registry::RecordKind) instead.
 pub trait DataKind {
     /// What an entry is about.
     type Key;

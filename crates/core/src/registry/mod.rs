@@ -10,7 +10,7 @@
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `objection`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning`, `abandoned_overrides` | writes of this member |
-//! | `data_table` | typed access to the operator data of features |
+//! | `data_table` | typed access to the operator data of `released_forms` |
 //! | `publish_from_members`, `connection_rows`, `orphans`, `rows_by_origin`, `apply_operation` | data from other members, and the [`Inventory`] that members compare |
 //! | `changed_services` | what background work asks for |
 //! | `address_search`, `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
@@ -125,7 +125,8 @@ pub use persistent_rows::{Kind, STORE};
 pub use publish::{Superseded, UnknownClient};
 pub use publish_from_members::ReceivedVia;
 pub use record::{
-    ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Quarantine, Record, RecordKey, ServiceSettings,
+    ClusterSettings, Guarded, HiddenRows, NamespaceSettings, OVERRIDE_LETTER, Quarantine, Record, RecordKey,
+    RecordKind, RecordKindRow, ServiceSettings,
 };
 pub use record_table::RecordTable;
 pub use ref_time::RefTime;

@@ -199,9 +199,9 @@ impl RowOp {
                 VersionedValue::Override(_) => (Cause::Operator, stamp.member),
                 VersionedValue::Beat(_) | VersionedValue::NoOverride => (Cause::Unknown, stamp.member),
             },
-            RowOp::Record { stamp, record, .. } => match record {
-                Some(Record::Health(_)) | None => (Cause::Unknown, stamp.member),
-                Some(_) => (Cause::Operator, stamp.member),
+            RowOp::Record { key, stamp, record } => match record.is_some() && key.kind().row().is_setting {
+                true => (Cause::Operator, stamp.member),
+                false => (Cause::Unknown, stamp.member),
             },
         };
         Provenance::at(member, cause)

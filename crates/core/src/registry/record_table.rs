@@ -13,7 +13,7 @@ use crate::model::service_key::{N_BUCKETS, ServiceKey};
 use crate::registry::digest::record_id;
 use crate::registry::operation::RowOp;
 use crate::registry::record::{
-    ClusterSettings, HiddenRows, N_KINDS, Quarantine, Record, RecordKey, ServiceSettings,
+    ClusterSettings, HiddenRows, Quarantine, Record, RecordEnd, RecordKey, RecordKind, ServiceSettings,
 };
 use crate::registry::released_forms::has_reserved_clusters;
 use crate::sync::RwLock;
@@ -38,7 +38,7 @@ pub struct RecordTable {
     /// Number of times that a switch was set or removed.
     pub(super) n_switched: AtomicU64,
     /// Number of records of each kind, remembered removals included.
-    counts: [AtomicUsize; N_KINDS],
+    counts: [AtomicUsize; RecordKind::ALL.len()],
 }
 
 pub(super) type Bucket = BTreeMap<RecordKey, Stored>;
@@ -64,16 +64,16 @@ impl RecordTable {
 
     /// Notes that `key` is new in its bucket.
     pub(super) fn note_new(&self, key: &RecordKey) {
-        self.count(key).fetch_add(1, Ordering::Relaxed);
+        self.count(key.kind()).fetch_add(1, Ordering::Relaxed);
     }
 
     /// Notes that `key` was taken out of its bucket.
     pub(super) fn note_forgotten(&self, key: &RecordKey) {
-        self.count(key).fetch_sub(1, Ordering::Relaxed);
+        self.count(key.kind()).fetch_sub(1, Ordering::Relaxed);
     }
 
-    fn count(&self, key: &RecordKey) -> &AtomicUsize {
-        &self.counts[key.kind() % N_KINDS]
+    fn count(&self, kind: RecordKind) -> &AtomicUsize {
+        &self.counts[kind as usize]
     }
 
     /// Calls `read` for each record whose key is not before `from`, and returns the results, sorted by key.
@@ -120,11 +120,16 @@ impl RecordTable {
             .is_some_and(|stored| stored.record.is_none())
     }
 
+    /// The number of records of a kind, remembered removals included.
+    pub fn n_of(&self, kind: RecordKind) -> usize {
+        self.count(kind).load(Ordering::Relaxed)
+    }
+
     /// The number of records of the same kind as `key`, remembered removals included. `None` when this member has
     /// `key` already.
     pub fn n_beside(&self, key: &RecordKey) -> Option<usize> {
         let is_known = self.of(key).read().contains_key(key);
-        (!is_known).then(|| self.count(key).load(Ordering::Relaxed))
+        (!is_known).then(|| self.n_of(key.kind()))
     }
 
     /// The settings of a service, if there are any.
@@ -183,6 +188,20 @@ impl RecordTable {
         });
         let set = of_service.filter(|(_, stored)| stored.record.is_some());
         set.map(|(cluster, _)| cluster.clone()).collect()
+    }
+
+    /// The keys of the records that the deletion of a service removes beside its own, sorted.
+    pub fn ending_with(&self, service: &ServiceKey) -> Vec<RecordKey> {
+        let own = RecordKey::Service(service.clone());
+        let ends = |key: &RecordKey, record: &Record| {
+            let is_reserved = key.kind() == RecordKind::Cluster && has_reserved_clusters(service);
+            key.service() == Some(service) && key.end(record) == RecordEnd::WithService && !is_reserved
+        };
+        let table = self.of(&own).read();
+        let ending = table
+            .iter()
+            .filter(|(key, stored)| stored.record.as_ref().is_some_and(|record| ends(key, record)));
+        ending.map(|(key, _)| key.clone()).collect()
     }
 
     /// The hidden rows of a service, with their quarantines.

@@ -12,7 +12,7 @@ use crate::registry::digest::{contribution, record_id};
 use crate::registry::edit::{Author, Edit};
 use crate::registry::namespace_drain;
 use crate::registry::operation::RowOp;
-use crate::registry::record::{Record, RecordKey};
+use crate::registry::record::{Record, RecordEnd, RecordKey};
 use crate::registry::record_table::Stored;
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -178,20 +178,19 @@ impl Registry {
                 }
                 is_kept
             });
-            let may_end = |(key, stored): &(&RecordKey, &Stored)| match key {
-                RecordKey::Quarantine(service, _) | RecordKey::Health(service, _) => {
-                    stored.record.is_some() && owns(service)
-                }
-                _ => false,
+            let may_end = |(key, stored): (&RecordKey, &Stored)| {
+                let record = stored.record.as_ref()?;
+                let is_for_owner = match key.end(record) {
+                    RecordEnd::At(_) | RecordEnd::WithPersistent(_) => true,
+                    RecordEnd::Never | RecordEnd::WithService => false,
+                };
+                (is_for_owner && key.service().is_some_and(owns)).then(|| (key.clone(), record.clone()))
             };
-            let ending = table.iter().filter(may_end);
-            let ending: Vec<_> = ending
-                .map(|(key, stored)| (key.clone(), stored.record.clone()))
-                .collect();
+            let ending = Vec::from_iter(table.iter().filter_map(may_end));
             // The lock of a service comes before this lock.
             drop(table);
             for (key, record) in ending {
-                if self.is_over(&key, record, now) {
+                if self.is_over(&key, &record, now) {
                     self.because(Cause::Expired, turn, |turn| self.set_record(&key, None, turn));
                 }
             }
@@ -215,14 +214,14 @@ impl Registry {
         time <= present && (is_brief || present < time + SETTLING_TIME)
     }
 
-    /// True for the record of a quarantine whose time is over, or of an instance that is gone.
-    fn is_over(&self, key: &RecordKey, record: Option<Record>, now: Now) -> bool {
-        match (key, record) {
-            (RecordKey::Quarantine(..), Some(Record::Quarantine(why))) => {
-                why.until.is_some_and(|until| self.has_come(key, until, now))
-            }
-            (RecordKey::Health(service, row), Some(_)) => self.lacks_persistent(service, row),
-            _ => false,
+    /// True for a record whose time is over, or whose instance is gone.
+    fn is_over(&self, key: &RecordKey, record: &Record, now: Now) -> bool {
+        match key.end(record) {
+            RecordEnd::At(time) => self.has_come(key, time, now),
+            RecordEnd::WithPersistent(row) => key
+                .service()
+                .is_some_and(|service| self.lacks_persistent(service, row)),
+            RecordEnd::Never | RecordEnd::WithService => false,
         }
     }
 }

@@ -10,7 +10,7 @@
 //! | [`MemberDrain`] | the switch `drained ADDRESS` | | |
 //!
 //! These bytes are on disks and in backups, and the digests of members cover the keys, so they never change. The list is
-//! closed: a new kind gets a variant of [`Record`] of its own.
+//! closed: a new kind gets a row of its own in `record.rs`.
 
 use std::sync::Arc;
 
