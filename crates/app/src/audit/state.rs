@@ -2,7 +2,7 @@
 
 use rollcall_configs::table::Table;
 use rollcall_core::model::service_key::GROUP_SEPARATOR;
-use rollcall_core::registry::{Guarded, HiddenRows, RecordKey};
+use rollcall_core::registry::{Guarded, HiddenRows, RecordKey, RecordKind};
 use rollcall_core::{ConfigurationKey, ServiceKey};
 use rollcall_node::{Node, Subject};
 use rollcall_transfer::backup::item::Item;
@@ -59,20 +59,29 @@ impl Target {
                     cluster
                         .map(|cluster| Target::Records(vec![RecordKey::Cluster(service.clone(), cluster)])),
                 );
-                Target::Records(vec![
-                    RecordKey::Service(service.clone()),
-                    RecordKey::ListGuard(Guarded::Service(service)),
-                ])
+                Target::records_of(namespace, Some(&service))
             }
-            Subject::Namespace(id) => Target::Records(vec![
-                RecordKey::Namespace(id.into()),
-                RecordKey::ListGuard(Guarded::Namespace(id.into())),
-            ]),
+            Subject::Namespace(id) => Target::records_of(id, None),
             Subject::Cluster => Target::Switches,
             _ => return targets,
         };
         targets.push(named);
         targets
+    }
+
+    /// The records that a namespace names by itself, or one of its services.
+    fn records_of(namespace: &str, service: Option<&ServiceKey>) -> Target {
+        let key = |kind: &RecordKind| match kind {
+            RecordKind::Namespace => service.is_none().then(|| RecordKey::Namespace(namespace.into())),
+            RecordKind::Service => service.cloned().map(RecordKey::Service),
+            RecordKind::ListGuard => Some(RecordKey::ListGuard(match service {
+                Some(service) => Guarded::Service(service.clone()),
+                None => Guarded::Namespace(namespace.into()),
+            })),
+            // These have other targets. Health shows in that of its instance.
+            RecordKind::Cluster | RecordKind::Quarantine | RecordKind::Health | RecordKind::Switch => None,
+        };
+        Target::Records(RecordKind::ALL.iter().filter_map(key).collect())
     }
 
     /// What this node holds of the target now. Names the text of a configuration only by its MD5.

@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use rollcall_consensus::parts::configurations::{eviction, rules};
 use rollcall_consensus::parts::{fallbacks, secrets, sites, webhooks};
 use rollcall_core::metrics::Family;
-use rollcall_core::registry::{HiddenRows, RecordKey};
-use rollcall_core::{Limit, Metrics, ServiceKey};
+use rollcall_core::registry::RecordKind;
+use rollcall_core::{Limit, Metrics};
 use rollcall_node::Value;
 use rollcall_os::blocking_work::run_blocking;
 use tokio::time::sleep;
@@ -105,32 +105,23 @@ impl Capacity {
 fn limits(app: &Application, n_webhooks: usize) -> Vec<Usage> {
     let (node, configurations) = (app.executor().node(), app.configurations());
     let of = |limit: Limit, used| (limit.row().name, used, node.limits().max(limit));
-    // No record has a blank name, so these are the numbers that a new one would meet.
-    let beside = |key| node.registry().records().n_beside(&key).unwrap_or_default();
-    let service = ServiceKey::new(" ", " ", " ");
-    let hidden = HiddenRows {
-        ip: " ".into(),
-        port: 0,
-        cluster: None,
-    };
     let catalog = node.registry().catalog();
     let (n_namespaces, _) = catalog.n_namespaces("");
+    let of_records = RecordKind::ALL.iter().filter_map(|&kind| {
+        let (limit, n_records) = (kind.row().limit?, node.registry().records().n_of(kind));
+        Some(match limit {
+            Limit::Namespaces => of(limit, n_records.max(n_namespaces)),
+            _ => of(limit, n_records),
+        })
+    });
     let n_versions = configurations
         .vault()
         .of_all(|all| all.values().map(|it| it.versions.len()).sum());
     let (secret_bytes, max_secret_bytes) = used_and_allowed_bytes(app);
     let rollouts = OpenRollouts::count(app.rollouts());
-    vec![
-        of(Limit::Services, catalog.len()),
-        of(
-            Limit::Namespaces,
-            n_namespaces.max(beside(RecordKey::Namespace(" ".into()))),
-        ),
-        of(
-            Limit::ClusterSettings,
-            beside(RecordKey::Cluster(service.clone(), " ".into())),
-        ),
-        of(Limit::Quarantines, beside(RecordKey::Quarantine(service, hidden))),
+    let mut usages = vec![of(Limit::Services, catalog.len())];
+    usages.extend(of_records);
+    usages.extend([
         of(Limit::PersistentInstances, node.persistent.n_instances()),
         of(Limit::Configurations, configurations.table().n_stored()),
         of(Limit::Accounts, app.users().directory().rows.len()),
@@ -150,5 +141,6 @@ fn limits(app: &Application, n_webhooks: usize) -> Vec<Usage> {
             MAX_OPEN_PER_NAMESPACE,
         ),
         ("webhooks", n_webhooks, webhooks::MAX_WEBHOOKS),
-    ]
+    ]);
+    usages
 }

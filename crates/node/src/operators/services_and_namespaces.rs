@@ -136,14 +136,12 @@ impl Records {
     /// # Errors
     /// [`NodeError::AboveLimit`].
     fn check_room(&self, key: &RecordKey) -> Result<(), NodeError> {
-        let limit = match key {
-            RecordKey::Namespace(_) => Limit::Namespaces,
-            RecordKey::Service(service) => return self.check_service(service),
-            RecordKey::Cluster(..) => Limit::ClusterSettings,
-            RecordKey::Quarantine(..) => Limit::Quarantines,
-            RecordKey::ListGuard(_) | RecordKey::Switch(_) | RecordKey::Health(..) => return Ok(()),
-        };
-        if let Some(n_others) = self.context.registry.records().n_beside(key) {
+        if let RecordKey::Service(service) = key {
+            return self.check_service(service);
+        }
+        if let Some(limit) = key.kind().row().limit
+            && let Some(n_others) = self.context.registry.records().n_beside(key)
+        {
             self.context.limits.check(limit, n_others + 1)?;
         }
         Ok(())
@@ -209,8 +207,7 @@ impl Records {
         if !self.context.registry.services().publications(service).is_empty() {
             return Err(NodeError::ServiceNotEmpty(service.clone()));
         }
-        for cluster in self.context.registry.records().clusters(service) {
-            let key = RecordKey::Cluster(service.clone(), cluster);
+        for key in self.context.registry.records().ending_with(service) {
             self.set(&key, None, turn)?;
         }
         self.set_service(service, None, turn)
@@ -341,7 +338,7 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
-    use rollcall_core::Now;
+    use rollcall_core::{Metadata, Now};
 
     use super::*;
     use crate::{Actions, Node, NodeConfig};
@@ -358,6 +355,42 @@ mod tests {
         assert_eq!(check(&members[..1], OLDEST_FORMAT + 1), Ok(()));
         let refusal = NodeError::OlderMembers(vec![members[1].into()]);
         assert_eq!(check(&members, OLDEST_FORMAT + 1), Err(refusal));
+    }
+
+    #[test]
+    fn a_deleted_service_takes_the_settings_of_its_clusters_along_and_leaves_other_records() {
+        let now = Now::at(Millis(0), Millis(1_700_000_000_000));
+        let node = Node::new(NodeConfig::new("10.0.0.1:8848", &["10.0.0.1:8848"], 1), 7, now);
+        let (deleted, other) = (ServiceKey::new("", "", "a"), ServiceKey::new("", "", "b"));
+        let settings = ServiceSettings {
+            protect_threshold: 0.0,
+            metadata: Metadata::default(),
+            selector: "".into(),
+            is_ephemeral: true,
+        };
+        let cluster = Record::Cluster(Arc::new(ClusterSettings {
+            health_checker: "{}".into(),
+            check_port: 80,
+            uses_instance_port: true,
+            metadata: Metadata::default(),
+        }));
+        let of_cluster = |service: &ServiceKey| RecordKey::Cluster(service.clone(), "EU".into());
+        let guard = RecordKey::ListGuard(Guarded::Service(deleted.clone()));
+        node.run(now, &mut Actions::default(), |turn| {
+            let records = &node.records;
+            records.create_service(&deleted, settings, turn).unwrap();
+            for service in [&deleted, &other] {
+                records
+                    .set(&of_cluster(service), Some(cluster.clone()), turn)
+                    .unwrap();
+            }
+            records
+                .set(&guard, Some(Record::ListGuard(Millis(1))), turn)
+                .unwrap();
+            records.delete_service(&deleted, turn).unwrap();
+        });
+        let left = node.registry().records().all().into_iter().map(|(key, _)| key);
+        assert_eq!(Vec::from_iter(left), [of_cluster(&other), guard]);
     }
 
     #[test]

@@ -12,8 +12,8 @@ use std::time::UNIX_EPOCH;
 
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
-use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
-use rollcall_core::{Millis, Now};
+use rollcall_core::registry::{IndexedTombstone, OVERRIDE_LETTER, RecordKind, RowOp, TombstoneExpiry};
+use rollcall_core::{Millis, Now, RowKey};
 use rollcall_distro::disk_format::{decode_kept, encode_kept, is_outdated};
 use rollcall_os::files::sync_directory_of;
 use rollcall_platform::files::private_files;
@@ -334,7 +334,8 @@ pub(super) fn encoded(ops: &[RowOp]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)>
 pub(super) fn key_of(op: &RowOp) -> Option<Vec<u8>> {
     match op {
         RowOp::Versioned { service, row, .. } => {
-            Some(format!("o\0{service}\0{}\0{}\0{}", row.ip, row.port, row.cluster).into_bytes())
+            let RowKey { ip, port, cluster } = row;
+            Some(format!("{OVERRIDE_LETTER}\0{service}\0{ip}\0{port}\0{cluster}").into_bytes())
         }
         RowOp::Record { key, .. } => Some(key.text().into_bytes()),
         RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => None,
@@ -343,14 +344,10 @@ pub(super) fn key_of(op: &RowOp) -> Option<Vec<u8>> {
 
 /// The kind of data of a key in the file, by its first letter.
 fn kind_of(key: &[u8]) -> &'static str {
-    match key.first() {
-        Some(b'o') => "row",
-        Some(b'n') => "namespace",
-        Some(b's') => "service",
-        Some(b'c') => "cluster",
-        Some(b'q') => "quarantine",
-        Some(b'g') => "guard against empty lists",
-        Some(b'w') => "switch",
-        _ => "kind that is not known",
+    let letter = key.first().map(|letter| char::from(*letter));
+    match letter.and_then(RecordKind::of_letter) {
+        Some(kind) => kind.row().noun,
+        None if letter == Some(OVERRIDE_LETTER) => "row",
+        None => "kind that is not known",
     }
 }
