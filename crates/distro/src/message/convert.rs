@@ -2,19 +2,15 @@
 
 use std::sync::Arc;
 
-use rollcall_core::registry::{
-    ClientId, ClusterSettings, Guarded, HiddenRows, NamespaceSettings, OpWithEntries, Override, OverrideEdit,
-    Quarantine, Record, RecordKey, RowOp, ServiceSettings, VersionedValue,
-};
-use rollcall_core::{Instance, MemberId, Metadata, Millis, Registry, RowKey, ServiceKey, Stamp};
+use rollcall_core::registry::{ClientId, OpWithEntries, Override, OverrideEdit, RowOp, VersionedValue};
+use rollcall_core::{Instance, MemberId, Registry, RowKey, ServiceKey, Stamp};
 use smol_str::SmolStr;
 
 use super::PARTIAL_OVERRIDES;
 use super::forward::WireOverrideEdit;
-use super::record::{WireGuarded, WireRecord, WireRecordKey};
 use super::row::{Op, WireClient, WireInstance, WireOverride, WirePartialOverride, WireValue};
 use super::service::{WireRow, WireService};
-use super::text::WireText;
+use super::text::{WireText, metadata, pairs};
 
 impl From<&ServiceKey> for WireService {
     fn from(key: &ServiceKey) -> Self {
@@ -50,17 +46,6 @@ impl From<WireRow> for RowKey {
             cluster: wire.cluster.0,
         }
     }
-}
-
-fn pairs(metadata: &Metadata) -> Vec<(WireText, WireText)> {
-    metadata
-        .iter()
-        .map(|(k, v)| (WireText(k.clone()), WireText(v.clone())))
-        .collect()
-}
-
-fn metadata(pairs: Vec<(WireText, WireText)>) -> Metadata {
-    Metadata::from_pairs(pairs.into_iter().map(|(k, v)| (k.0, v.0)))
 }
 
 impl From<&Instance> for WireInstance {
@@ -197,123 +182,6 @@ impl From<WireOverrideEdit> for OverrideEdit {
             WireOverrideEdit::TakeAway(keys) => {
                 OverrideEdit::TakeAway(keys.into_iter().map(SmolStr::from).collect())
             }
-        }
-    }
-}
-
-impl From<&RecordKey> for WireRecordKey {
-    fn from(key: &RecordKey) -> Self {
-        match key {
-            RecordKey::Namespace(id) => WireRecordKey::Namespace(id.to_string()),
-            RecordKey::Service(service) => WireRecordKey::Service(service.into()),
-            RecordKey::Cluster(service, name) => WireRecordKey::Cluster(service.into(), name.to_string()),
-            RecordKey::Quarantine(service, rows) => WireRecordKey::Quarantine {
-                service: service.into(),
-                ip: rows.ip.to_string(),
-                port: rows.port,
-                cluster: rows.cluster.as_ref().map(|c| c.to_string()),
-            },
-            RecordKey::ListGuard(guarded) => WireRecordKey::ListGuard(match guarded {
-                Guarded::Namespace(id) => WireGuarded::Namespace(id.to_string()),
-                Guarded::Service(service) => WireGuarded::Service(service.into()),
-            }),
-            RecordKey::Switch(name) => WireRecordKey::Switch(name.to_string()),
-            RecordKey::Health(service, row) => WireRecordKey::Health(service.into(), row.into()),
-        }
-    }
-}
-
-impl From<WireRecordKey> for RecordKey {
-    fn from(wire: WireRecordKey) -> Self {
-        match wire {
-            WireRecordKey::Namespace(id) => RecordKey::Namespace(id.into()),
-            WireRecordKey::Service(service) => RecordKey::Service((&service).into()),
-            WireRecordKey::Cluster(service, name) => RecordKey::Cluster((&service).into(), name.into()),
-            WireRecordKey::Quarantine {
-                service,
-                ip,
-                port,
-                cluster,
-            } => {
-                let (ip, cluster) = (ip.into(), cluster.map(SmolStr::from));
-                RecordKey::Quarantine((&service).into(), HiddenRows { ip, port, cluster })
-            }
-            WireRecordKey::ListGuard(guarded) => RecordKey::ListGuard(match guarded {
-                WireGuarded::Namespace(id) => Guarded::Namespace(id.into()),
-                WireGuarded::Service(service) => Guarded::Service((&service).into()),
-            }),
-            WireRecordKey::Switch(name) => RecordKey::Switch(name.into()),
-            WireRecordKey::Health(service, row) => RecordKey::Health((&service).into(), row.into()),
-        }
-    }
-}
-
-impl From<&Record> for WireRecord {
-    fn from(record: &Record) -> Self {
-        match record {
-            Record::Namespace(settings) => WireRecord::Namespace {
-                name: settings.name.to_string(),
-                description: settings.description.to_string(),
-            },
-            Record::Service(settings) => WireRecord::Service {
-                protect_threshold: settings.protect_threshold,
-                metadata: pairs(&settings.metadata),
-                selector: settings.selector.to_string(),
-                is_ephemeral: settings.is_ephemeral,
-            },
-            Record::Cluster(settings) => WireRecord::Cluster {
-                health_checker: settings.health_checker.to_string(),
-                check_port: settings.check_port,
-                uses_instance_port: settings.uses_instance_port,
-                metadata: pairs(&settings.metadata),
-            },
-            Record::Quarantine(why) => WireRecord::Quarantine {
-                until: why.until.map(|until| until.0),
-                reason: why.reason.to_string(),
-            },
-            Record::ListGuard(time) => WireRecord::ListGuard(time.0),
-            Record::Switch(value) => WireRecord::Switch(value.to_string()),
-            Record::Health(is_healthy) => WireRecord::Health(*is_healthy),
-        }
-    }
-}
-
-impl From<WireRecord> for Record {
-    fn from(wire: WireRecord) -> Self {
-        match wire {
-            WireRecord::Namespace { name, description } => Record::Namespace(Arc::new(NamespaceSettings {
-                name: name.into(),
-                description: description.into(),
-            })),
-            WireRecord::Service {
-                protect_threshold,
-                metadata: pairs,
-                selector,
-                is_ephemeral,
-            } => Record::Service(Arc::new(ServiceSettings {
-                protect_threshold,
-                metadata: metadata(pairs),
-                selector: selector.into(),
-                is_ephemeral,
-            })),
-            WireRecord::Cluster {
-                health_checker,
-                check_port,
-                uses_instance_port,
-                metadata: pairs,
-            } => Record::Cluster(Arc::new(ClusterSettings {
-                health_checker: health_checker.into(),
-                check_port,
-                uses_instance_port,
-                metadata: metadata(pairs),
-            })),
-            WireRecord::Quarantine { until, reason } => Record::Quarantine(Arc::new(Quarantine {
-                until: until.map(Millis),
-                reason: reason.into(),
-            })),
-            WireRecord::ListGuard(time) => Record::ListGuard(Millis(time)),
-            WireRecord::Switch(value) => Record::Switch(value.into()),
-            WireRecord::Health(is_healthy) => Record::Health(is_healthy),
         }
     }
 }

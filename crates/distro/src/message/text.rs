@@ -8,6 +8,7 @@ use bincode::de::read::Reader;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
 use bincode::{Decode, Encode};
+use rollcall_core::Metadata;
 use smol_str::SmolStr;
 
 /// Longest text that is decoded on the stack, in bytes.
@@ -58,6 +59,17 @@ impl fmt::Debug for WireText {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(out)
     }
+}
+
+pub(super) fn pairs(metadata: &Metadata) -> Vec<(WireText, WireText)> {
+    metadata
+        .iter()
+        .map(|(k, v)| (WireText(k.clone()), WireText(v.clone())))
+        .collect()
+}
+
+pub(super) fn metadata(pairs: Vec<(WireText, WireText)>) -> Metadata {
+    Metadata::from_pairs(pairs.into_iter().map(|(k, v)| (k.0, v.0)))
 }
 
 #[cfg(test)]
