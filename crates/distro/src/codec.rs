@@ -21,8 +21,8 @@ use rollcall_core::events::Author;
 use rollcall_core::registry::RecordKey;
 
 use crate::message::{
-    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Op, PARTIAL_OVERRIDES,
-    Probe, Proof, Reply, Seal, Sealed, Verdict, Welcome,
+    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Op, Probe, Proof,
+    Reply, Seal, Sealed, Verdict, Welcome, WireRecordKey,
 };
 
 /// The newest format version that this code speaks.
@@ -142,10 +142,7 @@ impl Message for Reply {
 }
 
 fn ops_since(ops: &[Op]) -> u8 {
-    match ops.iter().any(Op::is_partial_override) {
-        true => PARTIAL_OVERRIDES,
-        false => FIRST_FORMAT,
-    }
+    ops.iter().filter_map(Op::since).max().unwrap_or(FIRST_FORMAT)
 }
 
 impl Message for Probe {
@@ -163,16 +160,7 @@ pub(crate) fn is_old_release((lowest, highest): (u8, u8)) -> bool {
 
 /// The first format version that has records and tombstones with this key. It matters only above [`OLDEST_FORMAT`].
 pub fn record_since(key: &RecordKey) -> u8 {
-    match key {
-        // No wildcard: a new kind must name its version.
-        RecordKey::Namespace(_)
-        | RecordKey::Service(_)
-        | RecordKey::Cluster(..)
-        | RecordKey::Quarantine(..)
-        | RecordKey::Health(..)
-        | RecordKey::ListGuard(_)
-        | RecordKey::Switch(_) => FIRST_FORMAT,
-    }
+    WireRecordKey::from(key).since().unwrap_or(FIRST_FORMAT)
 }
 
 fn config() -> bincode::config::Configuration<

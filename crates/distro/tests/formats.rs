@@ -664,6 +664,7 @@ fn operator_data() -> Vec<Sample> {
         )
     };
     let switch = || RecordKey::Switch("push".into());
+    let health = RecordKey::Health(orders(), row().into());
     vec![
         kept_op("override", over(VersionedValue::Override(Arc::new(set)))),
         kept_op(
@@ -703,6 +704,7 @@ fn operator_data() -> Vec<Sample> {
         kept_op("guard_of_service", guard(Guarded::Service(orders()))),
         kept_op("switch", record(switch(), Some(Record::Switch("true".into())))),
         kept_op("no_switch", record(switch(), None)),
+        kept_op("health", record(health, Some(Record::Health(false)))),
     ]
 }
 

@@ -1,4 +1,6 @@
 //! Records of operator data in messages: what operators say of namespaces, services, clusters, rows and switches.
+//!
+//! The position of a variant is its number in messages and on disks, so a new kind goes to the end of both enums.
 
 use std::sync::Arc;
 
@@ -94,6 +96,22 @@ pub enum WireRecord {
     Switch(String),
     /// Health of a persistent instance.
     Health(bool),
+}
+
+impl WireRecordKey {
+    /// The first format version that has records and tombstones with this key; `None` when the previous release has them.
+    pub(crate) fn since(&self) -> Option<u8> {
+        match self {
+            // No wildcard: a new kind must name its version.
+            WireRecordKey::Namespace(_)
+            | WireRecordKey::Service(_)
+            | WireRecordKey::Cluster(..)
+            | WireRecordKey::Quarantine { .. }
+            | WireRecordKey::ListGuard(_)
+            | WireRecordKey::Switch(_)
+            | WireRecordKey::Health(..) => None,
+        }
+    }
 }
 
 impl From<&RecordKey> for WireRecordKey {

@@ -2,6 +2,7 @@
 
 use bincode::{Decode, Encode};
 
+use super::PARTIAL_OVERRIDES;
 use super::record::{WireRecord, WireRecordKey};
 use super::service::{WireRow, WireService};
 use super::text::WireText;
@@ -150,14 +151,15 @@ impl Op {
         },
     };
 
-    /// True when it sets an override with an unset part.
-    pub(crate) fn is_partial_override(&self) -> bool {
-        matches!(
-            self,
+    /// The first format version that has it; `None` when the previous release has it.
+    pub(crate) fn since(&self) -> Option<u8> {
+        match self {
             Op::Versioned {
                 value: WireValue::PartialOverride(_),
                 ..
-            }
-        )
+            } => Some(PARTIAL_OVERRIDES),
+            Op::Record { key, .. } => key.since(),
+            Op::Publish { .. } | Op::Withdraw { .. } | Op::ClientGone { .. } | Op::Versioned { .. } => None,
+        }
     }
 }
