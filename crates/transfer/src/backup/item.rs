@@ -195,7 +195,18 @@ impl Item {
                 })
             }
             (RecordKey::Switch(name), Record::Switch(value)) => Item::Switch(SwitchItem { name, value }),
-            _ => return None,
+            // It is in the line of the instance.
+            (RecordKey::Health(..), _) => return None,
+            // The content is of another kind than the key. No wildcard: a new kind must have a line, or a reason for none.
+            (
+                RecordKey::Namespace(_)
+                | RecordKey::Service(_)
+                | RecordKey::Cluster(..)
+                | RecordKey::Quarantine(..)
+                | RecordKey::ListGuard(_)
+                | RecordKey::Switch(_),
+                _,
+            ) => return None,
         })
     }
 
