@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rollcall_configs::draft;
 use rollcall_configs::table::Table;
-use rollcall_consensus::parts::bridge_marks::Hold;
+use rollcall_consensus::parts::bridge_agreements::Hold;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
@@ -14,10 +14,10 @@ use rollcall_migration::for_each;
 use rollcall_migration::nacos::ConfigName;
 use rollcall_transfer::import::broken_rule;
 
+use crate::agreements::{self, Agreements};
 use crate::attached::Attached;
 use crate::error::BridgeError;
 use crate::link::Link;
-use crate::marks::{self, Marks};
 use crate::nacos::Listing;
 
 #[derive(Default)]
@@ -40,8 +40,8 @@ pub(crate) struct Comparison {
     pub(crate) held: Vec<ConfigurationKey>,
     /// Not at Nacos, and unchanged since before the bridge.
     pub(crate) only_here: Vec<ConfigurationKey>,
-    /// The marks from before the list.
-    pub(crate) marks: Marks,
+    /// The agreements from before the list.
+    pub(crate) agreements: Agreements,
 }
 
 /// The formal releases of one namespace, or of all.
@@ -65,15 +65,15 @@ impl Comparison {
             // Nacos has never had what was written after the end.
             here.retain(|_, release| release.version <= end);
         }
-        let marks = marks::all(&link.app).await?;
-        Ok(Comparison::between(link, here, marks, &Listing::read(&link.nacos).await?).await)
+        let agreements = agreements::all(&link.app).await?;
+        Ok(Comparison::between(link, here, agreements, &Listing::read(&link.nacos).await?).await)
     }
 
     /// Compares with a list. Those of `unlisted` that it lacks count as removed, so read them first.
     pub(crate) async fn between(
         link: &Link,
         mut unlisted: BTreeMap<ConfigurationKey, Arc<Release>>,
-        marks: Marks,
+        agreements: Agreements,
         listing: &Listing,
     ) -> Self {
         let mut found = Comparison::default();
@@ -102,13 +102,13 @@ impl Comparison {
             }
         }
         for (key, release) in unlisted {
-            match marks.get(&key) {
-                Some(mark) if mark.hold == Some(Hold::Removal) => found.held.push(key),
+            match agreements.get(&key) {
+                Some(agreement) if agreement.hold == Some(Hold::Removal) => found.held.push(key),
                 None if link.was_only_here(&key, &release) => found.only_here.push(key),
                 _ => found.removed.push(key),
             }
         }
-        Comparison { marks, ..found }
+        Comparison { agreements, ..found }
     }
 
     /// Reads each changed configuration, and keeps in `changed` those that do differ and may be copied.
@@ -130,7 +130,7 @@ impl Comparison {
                 Ok((false, there)) => {
                     self.modified
                         .extend(there.as_ref().and_then(|it| Some((key.clone(), it.modified?))));
-                    match there.is_some_and(|it| it.is_withheld(self.marks.get(key))) {
+                    match there.is_some_and(|it| it.is_withheld(self.agreements.get(key))) {
                         true => self.withheld.push(key.clone()),
                         false => self.changed.push(key.clone()),
                     }

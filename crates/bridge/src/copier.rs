@@ -90,7 +90,7 @@ pub(crate) async fn round(
     if !configurations.table().is_complete() {
         configurations.copies.declare_complete().await?;
     }
-    Box::pin(holds::mark_equal(link, &found)).await?;
+    Box::pin(holds::renew_agreements(link, &found)).await?;
     Ok(Round {
         n_stuck: unfit.len() + found.refused.len() + found.held.len() + found.withheld.len(),
         unfit,

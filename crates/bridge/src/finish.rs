@@ -24,7 +24,7 @@ use crate::mirror;
 use crate::mirror::{members, removals};
 use crate::sides::{Sides, follows_nacos};
 use crate::status::status;
-use crate::{marks, state};
+use crate::{agreements, state};
 
 /// Longest wait for equal sides.
 const SETTLING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -153,11 +153,11 @@ fn all_fit(mut unfit: Vec<String>) -> Result<(), BridgeError> {
 /// Stores the mirrored persistent instances, and returns their number.
 async fn take_instances(app: &Application) -> Result<usize, BridgeError> {
     let n_adopted = mirror::adopt_persistent(app).await?;
-    for rows in app.executor().node().persistent.rows().chunks(marks::BATCH) {
+    for rows in app.executor().node().persistent.rows().chunks(agreements::BATCH) {
         let keys = rows
             .iter()
             .map(|(service, row)| persistent_instances::key(service, &row.ip, row.port));
-        marks::execute(app, Command::MarkInstances(keys.collect())).await?;
+        agreements::execute(app, Command::AgreeOnInstances(keys.collect())).await?;
     }
     Ok(n_adopted)
 }

@@ -1,9 +1,9 @@
 //! Decides which differences may be copied. What would destroy something after an accident at Nacos is held for an operator.
 //!
 //! Nacos has had an accident if it lacks a configuration without a removal in its history, or has a content that is older than
-//! its mark. Then nothing that differs in that round is trusted. Removals that Nacos has recorded are counted.
+//! its agreement. Then nothing that differs in that round is trusted. Removals that Nacos has recorded are counted.
 
-use rollcall_consensus::parts::bridge_marks::{Hold, Mark, Removed};
+use rollcall_consensus::parts::bridge_agreements::{Agreement, Hold, Removed};
 use rollcall_core::ConfigurationKey;
 use rollcall_migration::for_each;
 
@@ -11,7 +11,7 @@ use crate::comparison::{Comparison, unless_unfit};
 use crate::error::BridgeError;
 use crate::link::Link;
 use crate::mirror::removals::{self, Gathering};
-use crate::{marks, nacos};
+use crate::{agreements, nacos};
 
 /// Leaves in `changed` and `removed` what may be copied, and notes the new holds in the store. With `gathering`, removals wait
 /// until no more come. Returns whether some wait.
@@ -21,7 +21,7 @@ pub(crate) async fn screen(
     gathering: Option<&mut Gathering<ConfigurationKey>>,
 ) -> Result<bool, BridgeError> {
     // New ones destroy nothing, and there are thousands at a start.
-    let is_new = |key: &ConfigurationKey| link.here(key).is_none() && !found.marks.contains_key(key);
+    let is_new = |key: &ConfigurationKey| link.here(key).is_none() && !found.agreements.contains_key(key);
     let (new, known): (Vec<_>, _) = std::mem::take(&mut found.changed).into_iter().partition(is_new);
     found.changed = known;
     found.confirm(link).await?;
@@ -57,18 +57,18 @@ pub(crate) async fn screen(
             .filter(|_| holds_removals)
             .map(|key| (key, Hold::Removal)),
     );
-    let marked = |(key, hold): (&ConfigurationKey, Hold)| {
-        let former = found.marks.get(key).copied().unwrap_or_default();
+    let with_hold = |(key, hold): (&ConfigurationKey, Hold)| {
+        let former = found.agreements.get(key).copied().unwrap_or_default();
         (
             key.clone(),
-            Mark {
+            Agreement {
                 hold: Some(hold),
                 ..former
             },
         )
     };
-    let marks = Vec::from_iter(holds.into_iter().map(marked));
-    marks::write(&link.app, &marks).await?;
+    let agreements = Vec::from_iter(holds.into_iter().map(with_hold));
+    agreements::write(&link.app, &agreements).await?;
     if holds_removals {
         found.held.append(&mut found.removed);
     }
@@ -76,10 +76,10 @@ pub(crate) async fn screen(
     Ok(is_waiting)
 }
 
-/// The hold for the content that Nacos has of a configuration, unless the mark has that already.
+/// The hold for the content that Nacos has of a configuration, unless the agreement has that already.
 fn content_hold(found: &Comparison, key: &ConfigurationKey) -> Option<Hold> {
     let hold = Hold::Content(*found.modified.get(key)?);
-    (found.marks.get(key).and_then(|mark| mark.hold) != Some(hold)).then_some(hold)
+    (found.agreements.get(key).and_then(|agreement| agreement.hold) != Some(hold)).then_some(hold)
 }
 
 /// Whether the history of Nacos has the removal of each.
@@ -95,14 +95,14 @@ async fn are_recorded(link: &Link, removed: &[ConfigurationKey]) -> Result<bool,
     Ok(read.await?.iter().all(|(_, is_recorded)| *is_recorded))
 }
 
-/// Renews the marks of configurations that have changed on both sides, or have returned. That ends their holds.
-pub(crate) async fn mark_equal(link: &Link, found: &Comparison) -> Result<(), BridgeError> {
+/// Renews the agreements of configurations that have changed on both sides, or have returned. That ends their holds.
+pub(crate) async fn renew_agreements(link: &Link, found: &Comparison) -> Result<(), BridgeError> {
     let is_outdated = |key: &&ConfigurationKey| {
         let version = link.here(key).map(|release| release.version);
         found
-            .marks
+            .agreements
             .get(*key)
-            .is_none_or(|mark| Some(mark.version) != version || mark.hold.is_some())
+            .is_none_or(|agreement| Some(agreement.version) != version || agreement.hold.is_some())
     };
     let outdated = Vec::from_iter(
         found
@@ -112,14 +112,14 @@ pub(crate) async fn mark_equal(link: &Link, found: &Comparison) -> Result<(), Br
             .filter(is_outdated)
             .cloned(),
     );
-    for keys in outdated.chunks(marks::BATCH) {
+    for keys in outdated.chunks(agreements::BATCH) {
         let read = for_each(keys, |key| async move {
             let here = link.here(key);
             let there = unless_unfit(key, link.there(key).await)?.ok().flatten();
             let both = here
                 .zip(there)
                 .filter(|(here, there)| here.md5 == there.publication.md5);
-            Ok::<_, BridgeError>(both.map(|(here, there)| Mark {
+            Ok::<_, BridgeError>(both.map(|(here, there)| Agreement {
                 version: here.version,
                 md5: here.md5,
                 modified: there.modified.unwrap_or(0),
@@ -129,8 +129,8 @@ pub(crate) async fn mark_equal(link: &Link, found: &Comparison) -> Result<(), Br
         let new = read
             .await?
             .into_iter()
-            .filter_map(|(key, mark)| Some((key.clone(), mark?)));
-        marks::write(&link.app, &Vec::from_iter(new)).await?;
+            .filter_map(|(key, agreement)| Some((key.clone(), agreement?)));
+        agreements::write(&link.app, &Vec::from_iter(new)).await?;
     }
     Ok(())
 }

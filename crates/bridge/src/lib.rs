@@ -4,9 +4,9 @@
 //! configuration is unchanged since before Nacos was asked, so an old answer never undoes a newer write.
 //!
 //! The bridge is one row in the store, which each member watches. The leader copies changes from Nacos, and the store refuses all
-//! other writes of configurations while the bridge runs. The store also keeps a mark of each configuration, with the time that
-//! Nacos had for its content, and the counts of removals. With them, `holds` tells an accident at Nacos from a change, also after
-//! a restart or under a new leader.
+//! other writes of configurations while the bridge runs. The store also keeps the last agreement of both sides on each configuration,
+//! with the time that Nacos had for its content, and the counts of removals. With them, `holds` tells an accident at Nacos from a
+//! change, also after a restart or under a new leader.
 //!
 //! | file | job |
 //! | --- | --- |
@@ -16,13 +16,14 @@
 //! | `link` | copies one configuration |
 //! | `write_through` | passes writes to Nacos, and looks up misses |
 //! | `comparison`, `sides` | compare the configurations of both sides; all else |
-//! | `marks`, `holds` | what is remembered of Nacos; what is not copied after an accident there |
+//! | `agreements`, `holds` | what is remembered of Nacos; what is not copied after an accident there |
 //! | `copier`, `listener` | the leader's copying: by lists, and by pushes |
 //! | `lifecycle` | starts and stops all that as the store says |
 //! | `preflight`, `start`, `push`, `finish` | checks a Nacos; the use cases of these names |
 //! | `hidden_registrations` | the overrides that a push needs |
 //! | `status`, `survey`, `applications`, `findings` | the status; what is still at Nacos; clients by application; the verdict |
 
+mod agreements;
 mod applications;
 mod attached;
 mod comparison;
@@ -36,7 +37,6 @@ mod hooks;
 mod lifecycle;
 mod link;
 mod listener;
-mod marks;
 mod mirror;
 mod nacos;
 mod preflight;

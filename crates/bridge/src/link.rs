@@ -9,7 +9,7 @@ use rollcall_app::naming::followed_values::AUTHOR;
 use rollcall_configs::draft::store_key;
 use rollcall_configs::writer::Writer;
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome as BridgeOutcome};
-use rollcall_consensus::parts::bridge_marks::Mark;
+use rollcall_consensus::parts::bridge_agreements::Agreement;
 use rollcall_consensus::parts::configurations::{
     Action, Attributes, Condition, Edit, Outcome, Publication, Release, ReleaseKey,
 };
@@ -21,7 +21,7 @@ use smol_str::SmolStr;
 
 use crate::attached::Attached;
 use crate::error::BridgeError;
-use crate::{marks, nacos};
+use crate::{agreements, nacos};
 
 /// Times that a copy begins anew because the configuration has changed here.
 const ATTEMPTS: usize = 8;
@@ -51,10 +51,12 @@ pub(crate) struct Found {
 }
 
 impl Found {
-    /// Read the mark before the release, or a newer mark makes it look old.
-    pub(crate) fn is_withheld(&self, mark: Option<&Mark>) -> bool {
-        let known = mark.zip(self.modified);
-        known.is_some_and(|(mark, modified)| marks::withholds(mark, self.publication.md5, modified))
+    /// Read the agreement before the release, or a newer agreement makes it look old.
+    pub(crate) fn is_withheld(&self, agreement: Option<&Agreement>) -> bool {
+        let known = agreement.zip(self.modified);
+        known.is_some_and(|(agreement, modified)| {
+            agreements::withholds(agreement, self.publication.md5, modified)
+        })
     }
 }
 
@@ -152,7 +154,9 @@ impl Link {
         let (app, writer) = (&self.app, Writer::exempt(Some(SmolStr::new_static(AUTHOR))));
         for _ in 0..ATTEMPTS {
             let before = self.here(key);
-            let mark = marks::of(app, key).await?.filter(|_| accept != Accept::Anything);
+            let agreement = agreements::of(app, key)
+                .await?
+                .filter(|_| accept != Accept::Anything);
             let there = Box::pin(self.there(key)).await?;
             let exists = there.is_some();
             let has_content = |there: &Found| {
@@ -162,7 +166,7 @@ impl Link {
             };
             let action = match (there, &before) {
                 (Some(there), Some(here)) if is_equal(here, &there.publication) => return Ok(true),
-                (Some(there), _) if !has_content(&there) && there.is_withheld(mark.as_ref()) => {
+                (Some(there), _) if !has_content(&there) && there.is_withheld(agreement.as_ref()) => {
                     return Ok(false);
                 }
                 (Some(there), _) => Action::Publish(Box::new(there.publication)),

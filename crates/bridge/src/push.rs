@@ -19,11 +19,11 @@ use rollcall_migration::nacos::{AdminClient, ErrorKind, NacosError, ServiceName}
 use rollcall_migration::{Difference, Presence, Subject, Value, for_each};
 use rollcall_mirror::Side;
 
+use crate::agreements::Agreements;
 use crate::comparison::{Comparison, formal_releases, unless_unfit};
 use crate::error::BridgeError;
 use crate::hidden_registrations::{Registered, override_hidden};
 use crate::link::{Link, is_equal};
-use crate::marks::Marks;
 use crate::mirror::{self, members};
 use crate::nacos::{Listing, client_name};
 use crate::sides::{Sides, formerly_shared, is_account};
@@ -118,7 +118,13 @@ async fn all_differences(
     releases: Releases,
     report: &mut BridgePushed,
 ) -> Result<Writes, BridgeError> {
-    let found = Comparison::between(link, releases, Marks::new(), &Listing::read(&link.nacos).await?).await;
+    let found = Comparison::between(
+        link,
+        releases,
+        Agreements::new(),
+        &Listing::read(&link.nacos).await?,
+    )
+    .await;
     let removed = start::removed_here(link, &found.changed).await?;
     let mut writes: Writes = removed.into_iter().map(|key| (key, Action::Remove)).collect();
     writes.extend(found.removed.into_iter().map(|key| (key, Action::Create)));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rollcall_app::naming::persistent_instances;
 use rollcall_consensus::parts::users::{Provider, Row};
-use rollcall_consensus::parts::{bridge_marks, instances};
+use rollcall_consensus::parts::{bridge_agreements, instances};
 use rollcall_core::registry::{RecordKey, RowOp};
 use rollcall_migration::nacos::AdminClient;
 use rollcall_migration::{Difference, Holdings, Inventory, Presence, Subject};
@@ -101,7 +101,7 @@ pub(crate) async fn formerly_shared(link: &Link) -> Result<BTreeSet<Subject>, Br
         .app
         .configurations()
         .history
-        .read_rows(bridge_marks::instances)
+        .read_rows(bridge_agreements::instances)
         .await?;
     let subject =
         |key: instances::Key| Subject::Instance(persistent_instances::service_of(&key), key.ip, key.port);

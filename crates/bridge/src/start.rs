@@ -12,10 +12,10 @@ use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::ConfigurationKey;
 use rollcall_migration::{Presence, Subject, Value};
 
+use crate::agreements::{self, Agreements};
 use crate::comparison::{Comparison, formal_releases};
 use crate::error::BridgeError;
 use crate::link::Link;
-use crate::marks::{self, Marks};
 use crate::nacos::Listing;
 use crate::preflight::{self, unusable};
 use crate::sides::{Sides, formerly_shared};
@@ -154,10 +154,10 @@ pub(crate) async fn removed_here(
     link: &Link,
     keys: &[ConfigurationKey],
 ) -> Result<Vec<ConfigurationKey>, BridgeError> {
-    let marks = marks::all(&link.app).await?;
+    let agreements = agreements::all(&link.app).await?;
     let mut removed = Vec::new();
     for key in keys.iter().filter(|key| link.here(key).is_none()) {
-        if marks.contains_key(key) || !link.app.configurations().history.numbers(key).await?.is_empty() {
+        if agreements.contains_key(key) || !link.app.configurations().history.numbers(key).await?.is_empty() {
             removed.push(key.clone());
         }
     }
@@ -171,7 +171,7 @@ async fn check_configurations(
     overwrites: bool,
 ) -> Result<Vec<(Key, u64)>, ApiError> {
     check_no_gray_release(&link.app)?;
-    let mut found = Comparison::between(link, BTreeMap::new(), Marks::new(), listing).await;
+    let mut found = Comparison::between(link, BTreeMap::new(), Agreements::new(), listing).await;
     let listed: BTreeSet<_> = found.equal.iter().chain(&found.changed).cloned().collect();
     if !overwrites {
         let returning = removed_here(link, &found.changed).await?;

@@ -7,7 +7,7 @@ use rollcall_app::application::Application;
 use rollcall_app::naming::persistent_instances::key;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::bridge::{Command, Outcome};
-use rollcall_consensus::parts::bridge_marks::{Removals, Removed};
+use rollcall_consensus::parts::bridge_agreements::{Removals, Removed};
 use rollcall_core::{Millis, RowKey, ServiceKey};
 use rollcall_migration::nacos::{NacosError, ServiceName};
 use tokio::time::{Instant, sleep};

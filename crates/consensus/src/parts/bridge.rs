@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::parts::bridge_marks::{self, Mark, Removals};
+use crate::parts::bridge_agreements::{self, Agreement, Removals};
 use crate::parts::configurations::{self, Edit, Key, Release, first_number};
 use crate::parts::instances;
 use crate::parts::table_numbers::{BRIDGE, CONFIGURATION_HISTORY_OF, CONFIGURATIONS};
@@ -58,10 +58,10 @@ pub enum Command {
     },
     /// Applies what Nacos has, whatever the rules say. After the end, the configuration must be unchanged since then.
     Copy(Box<Edit>),
-    /// Replaces the marks of configurations.
-    Mark(Vec<(Key, Mark)>),
+    /// Replaces the agreements of configurations.
+    Agree(Vec<(Key, Agreement)>),
     /// Notes that both sides have these persistent instances.
-    MarkInstances(Vec<instances::Key>),
+    AgreeOnInstances(Vec<instances::Key>),
     /// Counts removals at Nacos. The outcome is [`Outcome::Refused`] when there have been too many.
     Count(Removals),
 }
@@ -133,7 +133,7 @@ impl Command {
                     return Outcome::Outdated;
                 }
                 if !is_running {
-                    bridge_marks::clear(tables);
+                    bridge_agreements::clear(tables);
                 }
                 let state = State {
                     version: tables.version(),
@@ -146,12 +146,12 @@ impl Command {
                 Outcome::Ended
             }
             Command::Copy(edit) => Outcome::Copied(configurations::edit(tables, *edit)),
-            Command::Mark(marks) => {
-                bridge_marks::mark(tables, &marks);
+            Command::Agree(agreements) => {
+                bridge_agreements::put(tables, &agreements);
                 Outcome::Done
             }
-            Command::MarkInstances(keys) => {
-                bridge_marks::mark_instances(tables, &keys);
+            Command::AgreeOnInstances(keys) => {
+                bridge_agreements::put_instances(tables, &keys);
                 Outcome::Done
             }
             Command::Count(removals) => match removals.count(tables) {
@@ -289,37 +289,40 @@ mod tests {
     }
 
     #[test]
-    fn marks_outlive_the_end_but_not_the_next_start_and_their_bytes_never_change() {
-        let mark = Mark {
+    fn agreements_outlive_the_end_but_not_the_next_start_and_their_bytes_never_change() {
+        let agreement = Agreement {
             version: 2,
             md5: [7; 16],
             modified: 3,
-            hold: Some(bridge_marks::Hold::Content(4)),
+            hold: Some(bridge_agreements::Hold::Content(4)),
         };
-        let marking = Command::Mark(vec![(key("d"), mark)]);
+        let agreeing = Command::Agree(vec![(key("d"), agreement)]);
         let bytes = [b"\x02\x01\x01n\x01g\x01d\x02".as_slice(), &[7; 16], &[3, 1, 1, 4]].concat();
-        assert_eq!(postcard::to_vec(&marking).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&agreeing).unwrap(), bytes);
         let mut rows = MemoryRows::new();
         let steps = [
             (set(0, Some(Bridge::default()), None), None),
-            (marking, Some(mark)),
-            (set(1, Some(Bridge::default()), None), Some(mark)),
-            (set(3, None, None), Some(mark)),
+            (agreeing, Some(agreement)),
+            (set(1, Some(Bridge::default()), None), Some(agreement)),
+            (set(3, None, None), Some(agreement)),
             (set(4, Some(Bridge::default()), None), None),
         ];
         for (version, (command, expected)) in (1..).zip(steps) {
             assert_eq!(command.apply(&mut Tables::new(&mut rows, version)), Outcome::Done);
             assert_eq!(
-                bridge_marks::of_configuration(&rows, &key("d")).unwrap(),
+                bridge_agreements::of_configuration(&rows, &key("d")).unwrap(),
                 expected
             );
-            assert_eq!(bridge_marks::all(&rows).unwrap().len(), expected.iter().len());
+            assert_eq!(
+                bridge_agreements::all(&rows).unwrap().len(),
+                expected.iter().len()
+            );
         }
     }
 
     #[test]
     fn removals_add_up_by_kind_until_they_are_old() {
-        use bridge_marks::Removed::{Configurations, Instances};
+        use bridge_agreements::Removed::{Configurations, Instances};
         let step = |kind, n_new, time: u64, outcome| {
             let removals = Removals {
                 kind,

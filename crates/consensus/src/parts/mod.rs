@@ -6,7 +6,7 @@
 
 pub mod baselines;
 pub mod bridge;
-pub mod bridge_marks;
+pub mod bridge_agreements;
 #[cfg(test)]
 pub(crate) mod change_set_tests;
 pub mod conditions;
@@ -253,8 +253,8 @@ impl Command {
             | Command::Bridge(
                 bridge::Command::Set { .. }
                 | bridge::Command::Copy(_)
-                | bridge::Command::Mark(_)
-                | bridge::Command::MarkInstances(_)
+                | bridge::Command::Agree(_)
+                | bridge::Command::AgreeOnInstances(_)
                 | bridge::Command::Count(_),
             )
             | Command::Baselines(baselines::Command::Set { .. } | baselines::Command::SetOwned { .. })

@@ -18,7 +18,7 @@ pub enum Part {
     Users,
     /// Webhooks and their queues.
     Webhooks,
-    /// The bridge to Nacos, its marks, and its copy of persistent instances.
+    /// The bridge to Nacos, its agreements, and its copy of persistent instances.
     Bridge,
     /// Open proposals.
     Proposals,
@@ -80,7 +80,7 @@ tables! {
     ROLLOUTS = 12, Part::Rollouts, FeedMode::All;
     NOTICES = 14, Part::Notices, FeedMode::Changes;
     CLOSED_PROPOSALS = 15, Part::ClosedProposals, FeedMode::All;
-    BRIDGE_MARKS = 18, Part::Bridge, FeedMode::Nothing;
+    BRIDGE_AGREEMENTS = 18, Part::Bridge, FeedMode::Nothing;
     BASELINES = 20, Part::Baselines, FeedMode::Nothing;
     SECRETS = 21, Part::Secrets, FeedMode::All;
     FALLBACKS = 22, Part::Fallbacks, FeedMode::All;

@@ -1,6 +1,6 @@
 //! What a bridge remembers of Nacos, to notice that it has lost data or was set back.
 //!
-//! The marks stay after the end of the bridge, where they tell what has been removed here since. The next start clears them.
+//! The agreements stay after the end of the bridge, where they tell what has been removed here since. The next start clears them.
 
 use std::ops::ControlFlow;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::parts::configurations::Key;
 use crate::parts::instances;
-use crate::parts::table_numbers::BRIDGE_MARKS;
+use crate::parts::table_numbers::BRIDGE_AGREEMENTS;
 use crate::tables::{ReadRows, RowsError, Tables, full_key};
 
 /// The first byte of the key of a row, by its kind.
@@ -18,7 +18,7 @@ const REMOVALS: u8 = b'r';
 
 /// The last state in which both sides had a configuration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mark {
+pub struct Agreement {
     /// The version of the release here.
     pub version: u64,
     /// The MD5 of the content.
@@ -66,11 +66,15 @@ impl Removals {
     /// Adds them to the earlier ones, also if they are too many. Returns whether they are allowed.
     pub(super) fn count(&self, tables: &mut Tables<'_>) -> bool {
         let key = row_key(REMOVALS, &self.kind);
-        let row = tables.get(BRIDGE_MARKS, &key).unwrap_or_default();
+        let row = tables.get(BRIDGE_AGREEMENTS, &key).unwrap_or_default();
         let mut counts: Vec<(u64, u64)> = postcard::from_bytes(&row).unwrap_or_default();
         counts.retain(|(time, _)| *time >= self.since);
         counts.push((self.time, self.n_new));
-        tables.put(BRIDGE_MARKS, &key, postcard::to_vec(&counts).unwrap_or_default());
+        tables.put(
+            BRIDGE_AGREEMENTS,
+            &key,
+            postcard::to_vec(&counts).unwrap_or_default(),
+        );
         counts
             .iter()
             .map(|(_, count)| *count)
@@ -83,43 +87,43 @@ fn row_key(kind: u8, key: &impl Serialize) -> Vec<u8> {
     postcard::to_vec(&(kind, key)).unwrap_or_default()
 }
 
-pub(super) fn mark(tables: &mut Tables<'_>, marks: &[(Key, Mark)]) {
-    for (key, mark) in marks {
-        let row = postcard::to_vec(mark).unwrap_or_default();
-        tables.put(BRIDGE_MARKS, &row_key(CONFIGURATION, key), row);
+pub(super) fn put(tables: &mut Tables<'_>, agreements: &[(Key, Agreement)]) {
+    for (key, agreement) in agreements {
+        let row = postcard::to_vec(agreement).unwrap_or_default();
+        tables.put(BRIDGE_AGREEMENTS, &row_key(CONFIGURATION, key), row);
     }
 }
 
-pub(super) fn mark_instances(tables: &mut Tables<'_>, keys: &[instances::Key]) {
+pub(super) fn put_instances(tables: &mut Tables<'_>, keys: &[instances::Key]) {
     for key in keys {
-        tables.put(BRIDGE_MARKS, &row_key(INSTANCE, key), vec![1]);
+        tables.put(BRIDGE_AGREEMENTS, &row_key(INSTANCE, key), vec![1]);
     }
 }
 
 pub(super) fn clear(tables: &mut Tables<'_>) {
     let mut keys = Vec::new();
-    tables.scan(BRIDGE_MARKS, &[], |key, _| {
+    tables.scan(BRIDGE_AGREEMENTS, &[], |key, _| {
         keys.push(key.to_vec());
         ControlFlow::Continue(())
     });
-    keys.iter().for_each(|key| tables.remove(BRIDGE_MARKS, key));
+    keys.iter().for_each(|key| tables.remove(BRIDGE_AGREEMENTS, key));
 }
 
-/// The mark of a configuration.
+/// The agreement of a configuration.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn of_configuration(rows: &dyn ReadRows, key: &Key) -> Result<Option<Mark>, RowsError> {
-    let row = rows.get(&full_key(BRIDGE_MARKS, &row_key(CONFIGURATION, key)))?;
+pub fn of_configuration(rows: &dyn ReadRows, key: &Key) -> Result<Option<Agreement>, RowsError> {
+    let row = rows.get(&full_key(BRIDGE_AGREEMENTS, &row_key(CONFIGURATION, key)))?;
     Ok(row.and_then(|row| postcard::from_bytes(&row).ok()))
 }
 
-/// The marks of all configurations.
+/// The agreements of all configurations.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn all(rows: &dyn ReadRows) -> Result<Vec<(Key, Mark)>, RowsError> {
-    let prefix = full_key(BRIDGE_MARKS, &[CONFIGURATION]);
+pub fn all(rows: &dyn ReadRows) -> Result<Vec<(Key, Agreement)>, RowsError> {
+    let prefix = full_key(BRIDGE_AGREEMENTS, &[CONFIGURATION]);
     let mut found = Vec::new();
     rows.scan(&prefix, &mut |key, row| {
         let key = postcard::from_bytes(key.get(prefix.len()..).unwrap_or_default());
@@ -134,7 +138,7 @@ pub fn all(rows: &dyn ReadRows) -> Result<Vec<(Key, Mark)>, RowsError> {
 /// # Errors
 /// The rows cannot be read.
 pub fn instances(rows: &dyn ReadRows) -> Result<Vec<instances::Key>, RowsError> {
-    let prefix = full_key(BRIDGE_MARKS, &[INSTANCE]);
+    let prefix = full_key(BRIDGE_AGREEMENTS, &[INSTANCE]);
     let mut found = Vec::new();
     rows.scan(&prefix, &mut |key, _| {
         found.extend(postcard::from_bytes::<instances::Key>(

@@ -6,34 +6,41 @@ use rollcall_app::application::Application;
 use rollcall_configs::draft::{store_key, table_key};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::bridge::Command;
-use rollcall_consensus::parts::bridge_marks::{self, Hold, Mark};
+use rollcall_consensus::parts::bridge_agreements::{self, Agreement, Hold};
 use rollcall_core::ConfigurationKey;
 
-/// Marks in one write.
+/// Agreements in one write.
 pub(crate) const BATCH: usize = 500;
 
-pub(crate) type Marks = BTreeMap<ConfigurationKey, Mark>;
+pub(crate) type Agreements = BTreeMap<ConfigurationKey, Agreement>;
 
-pub(crate) async fn all(app: &Application) -> Result<Marks, StoreError> {
-    let all = app.configurations().history.read_rows(bridge_marks::all).await?;
+pub(crate) async fn all(app: &Application) -> Result<Agreements, StoreError> {
+    let all = app
+        .configurations()
+        .history
+        .read_rows(bridge_agreements::all)
+        .await?;
     Ok(all
         .into_iter()
-        .map(|(key, mark)| (table_key(&key), mark))
+        .map(|(key, agreement)| (table_key(&key), agreement))
         .collect())
 }
 
-pub(crate) async fn of(app: &Application, key: &ConfigurationKey) -> Result<Option<Mark>, StoreError> {
+pub(crate) async fn of(app: &Application, key: &ConfigurationKey) -> Result<Option<Agreement>, StoreError> {
     let key = store_key(key);
     app.configurations()
         .history
-        .read_rows(move |rows| bridge_marks::of_configuration(rows, &key))
+        .read_rows(move |rows| bridge_agreements::of_configuration(rows, &key))
         .await
 }
 
-pub(crate) async fn write(app: &Application, marks: &[(ConfigurationKey, Mark)]) -> Result<(), StoreError> {
-    for some in marks.chunks(BATCH) {
-        let some = some.iter().map(|(key, mark)| (store_key(key), *mark));
-        execute(app, Command::Mark(some.collect())).await?;
+pub(crate) async fn write(
+    app: &Application,
+    agreements: &[(ConfigurationKey, Agreement)],
+) -> Result<(), StoreError> {
+    for some in agreements.chunks(BATCH) {
+        let some = some.iter().map(|(key, agreement)| (store_key(key), *agreement));
+        execute(app, Command::Agree(some.collect())).await?;
     }
     Ok(())
 }
@@ -44,10 +51,10 @@ pub(crate) async fn execute(app: &Application, command: Command) -> Result<(), S
 
 /// Whether a content of Nacos, which differs from the one here, must not be copied: it is held, or no newer than one that Nacos
 /// has had before. Only a backup brings such a one back; a rollback by an operator has a new time.
-pub(crate) fn withholds(mark: &Mark, md5: [u8; 16], modified: u64) -> bool {
-    mark.hold == Some(Hold::Content(modified))
-        || modified < mark.modified
-        || (modified == mark.modified && md5 == mark.md5)
+pub(crate) fn withholds(agreement: &Agreement, md5: [u8; 16], modified: u64) -> bool {
+    agreement.hold == Some(Hold::Content(modified))
+        || modified < agreement.modified
+        || (modified == agreement.modified && md5 == agreement.md5)
 }
 
 #[cfg(test)]
@@ -56,7 +63,7 @@ mod tests {
 
     #[test]
     fn only_a_content_that_is_no_newer_or_held_is_withheld() {
-        let mark = Mark {
+        let agreement = Agreement {
             version: 1,
             md5: [1; 16],
             modified: 5_000,
@@ -71,7 +78,7 @@ mod tests {
             (1, 6_000),
             (2, 9_000),
         ];
-        let found = contents.map(|(md5, modified)| withholds(&mark, [md5; 16], modified));
+        let found = contents.map(|(md5, modified)| withholds(&agreement, [md5; 16], modified));
         assert_eq!(found, [true, true, true, false, false, false]);
     }
 }
