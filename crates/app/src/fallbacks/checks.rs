@@ -9,7 +9,7 @@ use rollcall_consensus::parts::fallbacks::{Key, StoredFallback};
 use rollcall_core::RemoteNamespace;
 
 use crate::application::Application;
-use crate::namespaces::production_mark;
+use crate::namespaces::production_flag;
 use crate::request::{names, value_errors};
 
 /// Largest number of sources of a rule.
@@ -77,7 +77,7 @@ pub(super) fn check_namespaces(
 ) -> Result<(), ApiError> {
     let own = &key.namespace;
     let sources = rule.sources.iter().map(|(id, _)| ("sources", id));
-    let is_production = production_mark::is_set(app.executor(), own);
+    let is_production = production_flag::is_set(app.executor(), own);
     for (field, id) in std::iter::once(("namespace", own)).chain(sources) {
         let mark = mark_of(app, id).map_err(|error| error.at(field))?;
         if is_forced || mark == Some(is_production) {
@@ -102,11 +102,11 @@ fn mark_of(app: &Application, id: &str) -> Result<Option<bool>, ApiError> {
                 site_hint(app, id).unwrap_or_else(|| "`rollcall namespaces` lists and adds them".into());
             return Err(ApiError::not_found(format!("there is no namespace {id}; {hint}")));
         }
-        return Ok(Some(production_mark::is_set(app.executor(), id)));
+        return Ok(Some(production_flag::is_set(app.executor(), id)));
     };
     let RemoteNamespace { namespace, site } = &remote;
     match app.site_rows().get(site) {
-        Some(row) if row.namespaces.contains(namespace) => Ok(app.site_polls().production_mark(&remote)),
+        Some(row) if row.namespaces.contains(namespace) => Ok(app.site_polls().production_flag(&remote)),
         Some(row) => Err(ApiError::not_found(format!(
             "the site {site} is not set with the namespace {namespace}, only with {}; run `rollcall sites set` with all of them",
             row.namespaces.join(", ")

@@ -26,7 +26,7 @@ pub fn create(all: &Namespaces<'_>, id: Option<&str>, texts: &NamespaceTexts) ->
     })?;
     match all.create(id, name, texts.description.as_deref().unwrap_or_default()) {
         Ok(id) => {
-            mark(all, &id, texts.production)?;
+            set_production(all, &id, texts.production)?;
             Ok(id.into())
         }
         Err(ref error @ NamespaceError::Exists(ref id)) => Err(ApiError::conflict(error)
@@ -41,7 +41,7 @@ pub fn create(all: &Namespaces<'_>, id: Option<&str>, texts: &NamespaceTexts) ->
 /// Changes what is given.
 ///
 /// # Errors
-/// A text breaks a rule, or the namespace is unknown. The default one has only the mark.
+/// A text breaks a rule, or the namespace is unknown. The default one has only the flag.
 pub fn update(
     all: &Namespaces<'_>,
     sender: &Sender,
@@ -49,19 +49,19 @@ pub fn update(
     texts: NamespaceTexts,
 ) -> Result<(), NamingError> {
     check(&texts)?;
-    let is_only_mark = texts.production.is_some() && texts.name.is_none() && texts.description.is_none();
-    if is_only_mark {
+    let is_only_flag = texts.production.is_some() && texts.name.is_none() && texts.description.is_none();
+    if is_only_flag {
         find(all, sender, id)?;
     } else {
         let present = find_changeable(all, sender, id)?;
         let name = texts.name.unwrap_or(present.name);
         all.update(id, &name, &texts.description.unwrap_or(present.description))?;
     }
-    Ok(mark(all, id, texts.production)?)
+    Ok(set_production(all, id, texts.production)?)
 }
 
-fn mark(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), NodeError> {
-    production.map_or(Ok(()), |is_production| all.mark(id, is_production))
+fn set_production(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), NodeError> {
+    production.map_or(Ok(()), |is_production| all.set_production(id, is_production))
 }
 
 /// Removes a namespace.

@@ -1,7 +1,7 @@
 //! Lists, creates, changes and removes namespaces.
 
 pub mod changes;
-pub(crate) mod production_mark;
+pub(crate) mod production_flag;
 pub mod reuse;
 
 use std::collections::BTreeMap;
@@ -154,7 +154,7 @@ impl<'a> Namespaces<'a> {
             });
             let shown_name = settings.map_or(namespace, |settings| &settings.name);
             let description = settings.map_or("", |settings| &settings.description);
-            let production = production_mark::is_set(self.exec, namespace);
+            let production = production_flag::is_set(self.exec, namespace);
             let created = settings.is_some() || namespace == DEFAULT_NAMESPACE;
             Namespace {
                 id: namespace.to_owned(),
@@ -213,15 +213,15 @@ impl<'a> Namespaces<'a> {
         }
     }
 
-    /// Marks a namespace as production, or takes the mark away.
+    /// Sets or removes the flag of a namespace that serves production.
     ///
     /// # Errors
     /// The refusal of the node.
-    pub fn mark(&self, id: &str, is_production: bool) -> Result<(), NodeError> {
-        production_mark::set(self.exec, id, is_production)
+    pub fn set_production(&self, id: &str, is_production: bool) -> Result<(), NodeError> {
+        production_flag::set(self.exec, id, is_production)
     }
 
-    /// Removes the name, the description and the mark of a namespace. Its services and configurations stay.
+    /// Removes the name, the description and the flag of a namespace. Its services and configurations stay.
     ///
     /// # Errors
     /// [`RemovalError`].
@@ -238,7 +238,7 @@ impl<'a> Namespaces<'a> {
                 fallback_values::shown(rule).to_string(),
             ));
         }
-        self.mark(id, false)?;
+        self.set_production(id, false)?;
         Ok(self.record(id, None)?)
     }
 

@@ -8,7 +8,7 @@ use rollcall_node::{Node, Subject};
 use rollcall_runtime::executor::Executor;
 use rollcall_users::warning::Warning;
 
-use crate::namespaces::production_mark;
+use crate::namespaces::production_flag;
 use crate::naming::rows::has_instances;
 use crate::request::names;
 use crate::store::fallback_values::shown;
@@ -46,7 +46,7 @@ pub(crate) fn of(exec: &Executor, scope: &Scope, source: &ServiceKey) -> Option<
     let (production, others): (Vec<_>, Vec<_>) = all
         .iter()
         .filter(|(rule, _)| scope.shows(Subject::Namespace(&rule.namespace)))
-        .partition(|(rule, _)| production_mark::is_set(exec, &rule.namespace));
+        .partition(|(rule, _)| production_flag::is_set(exec, &rule.namespace));
     let (mut active, mut idle) = (Vec::new(), Vec::new());
     for (rule, service) in production.into_iter().chain(others).take(NAMED_MAX) {
         let found = node.fallbacks.sources().borrowing(&rules, service);

@@ -10,7 +10,7 @@ use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
 use rollcall_runtime::executor::Executor;
 
-use crate::namespaces::production_mark;
+use crate::namespaces::production_flag;
 use crate::naming::filters::ServiceFilter;
 use crate::request::names;
 use crate::status::reports::{Asked, Reports};
@@ -61,7 +61,7 @@ fn called_in_production(exec: &Executor) -> BTreeSet<ServiceKey> {
     let node = exec.node();
     let rules = node.fallbacks.rules();
     let mut namespaces: BTreeSet<_> = rules.iter().map(|rule| rule.namespace.as_str()).collect();
-    namespaces.retain(|id| production_mark::is_set(exec, id));
+    namespaces.retain(|id| production_flag::is_set(exec, id));
     if namespaces.is_empty() {
         return BTreeSet::new();
     }
@@ -79,8 +79,8 @@ pub(super) fn links(reports: &Reports<'_>) -> Vec<Problem> {
     let Asked { app, scope, within } = reports.asked;
     let exec = app.executor();
     let mark_of = |id: &str| match RemoteNamespace::parse(id) {
-        Some(remote) => app.site_polls().production_mark(&remote),
-        None => Some(production_mark::is_set(exec, id)),
+        Some(remote) => app.site_polls().production_flag(&remote),
+        None => Some(production_flag::is_set(exec, id)),
     };
     let rules = exec.node().fallbacks.rules();
     let mut notes = Vec::new();
@@ -88,7 +88,7 @@ pub(super) fn links(reports: &Reports<'_>) -> Vec<Problem> {
         .iter()
         .filter(|rule| scope.shows(Subject::Namespace(&rule.namespace)))
     {
-        let is_production = production_mark::is_set(exec, &rule.namespace);
+        let is_production = production_flag::is_set(exec, &rule.namespace);
         let sources = rule.sources.iter().map(|source| &source.namespace);
         let linked = sources
             .filter(|id| within.has_namespace(id) || within.has_namespace(&rule.namespace))

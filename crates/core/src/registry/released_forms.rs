@@ -3,7 +3,7 @@
 //! | kind | stored as | service in the reserved group | cluster |
 //! |---|---|---|---|
 //! | [`TextForm::OverrideNote`] | health checker of a cluster | first two digits of the cluster | digest of the key |
-//! | [`TextForm::ProductionMark`] | the same | `production` | the same |
+//! | [`TextForm::ProductionFlag`] | the same | `production` | the same |
 //! | [`TextForm::Dismissal`] | the same | `dismissed` | the same |
 //! | [`NamespaceDrain`] | metadata of a cluster | `drains` | hash of the namespace |
 //! | [`PassedValues`] | the same | `passed-` and the hash of the service | hash of the row |
@@ -88,8 +88,8 @@ fn pairs_in(record: &Record) -> Option<&Metadata> {
 pub enum TextForm {
     /// Author, reason and end of an override.
     OverrideNote,
-    /// The mark of a namespace that serves production.
-    ProductionMark,
+    /// The flag of a namespace that serves production.
+    ProductionFlag,
     /// A dismissed problem of a service.
     Dismissal,
 }
@@ -121,7 +121,7 @@ impl<T: TextKind> DataKind for T {
         let digest = stable_digest(&T::key_text(key));
         let service = match T::FORM {
             TextForm::OverrideNote => digest.get(..NOTE_SERVICE_DIGITS).unwrap_or_default(),
-            TextForm::ProductionMark => PRODUCTION,
+            TextForm::ProductionFlag => PRODUCTION,
             TextForm::Dismissal => DISMISSED,
         };
         cluster_key(service, digest.as_str())
@@ -130,7 +130,7 @@ impl<T: TextKind> DataKind for T {
     fn has_key(key: &RecordKey) -> bool {
         service_in(key).is_some_and(|service| match T::FORM {
             TextForm::OverrideNote => service.len() == NOTE_SERVICE_DIGITS,
-            TextForm::ProductionMark => service == PRODUCTION,
+            TextForm::ProductionFlag => service == PRODUCTION,
             TextForm::Dismissal => service == DISMISSED,
         })
     }
@@ -354,7 +354,7 @@ mod tests {
     impl<const N: usize> TextKind for Plain<N> {
         const FORM: TextForm = [
             TextForm::OverrideNote,
-            TextForm::ProductionMark,
+            TextForm::ProductionFlag,
             TextForm::Dismissal,
         ][N];
         type Key = String;

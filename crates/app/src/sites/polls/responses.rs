@@ -10,7 +10,7 @@ use rollcall_node::rights::Scope;
 use rollcall_sites::sender::{PAGE_BYTES, Poll};
 
 use crate::application::Application;
-use crate::namespaces::production_mark;
+use crate::namespaces::production_flag;
 use crate::request::sender::Sender;
 use crate::sites::lending;
 use crate::sites::polls::vouching::{doubt, has_majority, keeps_unproven_list, serves};
@@ -115,7 +115,7 @@ fn build(
         unready: doubt(app),
         node: store_id.is_none().then(|| exec.node().address().to_string()),
         cluster_id: store_id.unwrap_or_else(|| random_id(app)),
-        production: production_mark::is_set(exec, namespace),
+        production: production_flag::is_set(exec, namespace),
         ..ListsResponse::default()
     };
     let services = registry.catalog().in_namespace(namespace);

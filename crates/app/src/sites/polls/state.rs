@@ -126,8 +126,8 @@ impl SitePolls {
             .collect()
     }
 
-    /// The last mark that this node has received.
-    pub(crate) fn production_mark(&self, source: &RemoteNamespace) -> Option<bool> {
+    /// The last flag that this node has received.
+    pub(crate) fn production_flag(&self, source: &RemoteNamespace) -> Option<bool> {
         let source = self.sources.lock().get(source).cloned()?;
         source.data.reader.lock().is_production()
     }

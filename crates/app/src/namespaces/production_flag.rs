@@ -1,14 +1,14 @@
-//! The mark of a namespace that serves production. It is operator data.
+//! The flag of a namespace that serves production. It is operator data.
 
 use rollcall_core::registry::{TextForm, TextKind};
 use rollcall_node::NodeError;
 use rollcall_runtime::executor::Executor;
 use serde_json::{Value, json};
 
-struct ProductionMark;
+struct ProductionFlag;
 
-impl TextKind for ProductionMark {
-    const FORM: TextForm = TextForm::ProductionMark;
+impl TextKind for ProductionFlag {
+    const FORM: TextForm = TextForm::ProductionFlag;
     type Key = String;
     type Value = ();
 
@@ -21,14 +21,14 @@ impl TextKind for ProductionMark {
     }
 
     fn from_text(text: &str) -> Option<(String, ())> {
-        let mark: Value = serde_json::from_str(text).ok()?;
-        Some((mark.get("production")?.as_str()?.to_owned(), ()))
+        let flag: Value = serde_json::from_str(text).ok()?;
+        Some((flag.get("production")?.as_str()?.to_owned(), ()))
     }
 }
 
 pub(crate) fn is_set(exec: &Executor, namespace: &str) -> bool {
-    let marks = exec.node().registry().table::<ProductionMark>();
-    marks.contains(&namespace.to_owned())
+    let flags = exec.node().registry().table::<ProductionFlag>();
+    flags.contains(&namespace.to_owned())
 }
 
 pub(crate) fn set(exec: &Executor, namespace: &str, is_production: bool) -> Result<(), NodeError> {
@@ -38,9 +38,9 @@ pub(crate) fn set(exec: &Executor, namespace: &str, is_production: bool) -> Resu
     let key = namespace.to_owned();
     exec.with_node(|node, turn| {
         if is_production {
-            return node.records.put::<ProductionMark>(&key, &(), turn);
+            return node.records.put::<ProductionFlag>(&key, &(), turn);
         }
-        node.registry().table::<ProductionMark>().set(&key, None, turn);
+        node.registry().table::<ProductionFlag>().set(&key, None, turn);
         Ok(())
     })
 }
@@ -55,10 +55,10 @@ mod tests {
     fn what_is_stored_never_changes() {
         let (key, stored) = ("prod".to_owned(), r#"{"production":"prod"}"#);
         assert_eq!(
-            ProductionMark::record_key(&key).text(),
+            ProductionFlag::record_key(&key).text(),
             "c\0public##ROLLCALL_OVERRIDE_NOTES@@production\x006754af9632a2745e85c293e5aac08633"
         );
-        assert_eq!(ProductionMark::to_text(&key, &()), stored);
-        assert_eq!(ProductionMark::from_text(stored), Some((key, ())));
+        assert_eq!(ProductionFlag::to_text(&key, &()), stored);
+        assert_eq!(ProductionFlag::from_text(stored), Some((key, ())));
     }
 }
