@@ -41,7 +41,7 @@ pub enum ImportKind {
 }
 
 impl ImportKind {
-    fn mark(self) -> &'static str {
+    fn tool(self) -> &'static str {
         match self {
             ImportKind::File => "import",
             ImportKind::Server => "rollcall-import",
@@ -50,12 +50,12 @@ impl ImportKind {
 
     /// The author for the history, such as `alice (import)`.
     pub fn author(self, user: Option<&str>) -> SmolStr {
-        AuthorName::marked(user, self.mark())
+        AuthorName::of_tool(user, self.tool())
     }
 
     /// Whether an import from this kind of source has made this author.
     pub fn has_made(self, author: Option<&str>) -> bool {
-        AuthorName::decode(author.unwrap_or_default()).mark == self.mark()
+        AuthorName::decode(author.unwrap_or_default()).tool == self.tool()
     }
 }
 

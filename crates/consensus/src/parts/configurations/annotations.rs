@@ -1,4 +1,4 @@
-//! The facts that stored formats keep inside texts: an approver and the mark of an import in the name of an author, and a revert
+//! The facts that stored formats keep inside texts: an approver and the tool of an import in the name of an author, and a revert
 //! at the start of a note. No other module knows these words. Commands decide by them, so they never change. Store any new fact
 //! as a field.
 
@@ -16,8 +16,8 @@ pub struct AuthorName<'a> {
     pub proposer: &'a str,
     /// Who has approved the change.
     pub approver: Option<&'a str>,
-    /// The mark of a tool. A tool without a user has only its mark as the name, so this is the whole name if it has no brackets.
-    pub mark: &'a str,
+    /// The tool that has made the change. Without a user, the tool is the author, so this is the whole name if it has no brackets.
+    pub tool: &'a str,
 }
 
 impl<'a> AuthorName<'a> {
@@ -28,7 +28,7 @@ impl<'a> AuthorName<'a> {
         AuthorName {
             proposer: approval.map_or(name, |(proposer, _)| proposer),
             approver: approval.map(|(_, approver)| approver),
-            mark: in_brackets.map_or(name, |(_, mark)| mark),
+            tool: in_brackets.map_or(name, |(_, tool)| tool),
         }
     }
 
@@ -38,10 +38,10 @@ impl<'a> AuthorName<'a> {
     }
 
     /// The name for a change that a tool has made for a user.
-    pub fn marked(user: Option<&str>, mark: &str) -> SmolStr {
+    pub fn of_tool(user: Option<&str>, tool: &str) -> SmolStr {
         match user {
-            Some(user) => format_smolstr!("{user} ({mark})"),
-            None => mark.into(),
+            Some(user) => format_smolstr!("{user} ({tool})"),
+            None => tool.into(),
         }
     }
 }
@@ -80,13 +80,13 @@ mod tests {
             "reverts the last change, which the rule a:* allows",
         );
         assert_eq!(AuthorName::approved("ann", "bob"), approved);
-        assert_eq!(AuthorName::marked(Some("ann"), "import"), "ann (import)");
+        assert_eq!(AuthorName::of_tool(Some("ann"), "import"), "ann (import)");
         assert_eq!(revert_note(&"a:*"), note);
 
         let name = AuthorName::decode(approved);
         assert_eq!((name.proposer, name.approver), ("ann", Some("bob")));
         assert_eq!(
-            ["ann (import)", "import"].map(|name| AuthorName::decode(name).mark),
+            ["ann (import)", "import"].map(|name| AuthorName::decode(name).tool),
             ["import"; 2]
         );
         let facts = |name, note| {
