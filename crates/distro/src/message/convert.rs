@@ -344,6 +344,8 @@ pub(crate) fn row_op(op: Op, origin: MemberId) -> RowOp {
 
 #[cfg(test)]
 mod tests {
+    use rollcall_core::Metadata;
+
     use super::*;
 
     #[test]
