@@ -11,6 +11,7 @@ use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
 use crate::registry::overrides::Override;
 use crate::registry::record::{Record, RecordKey};
+use crate::registry::sizes::NUMBERS;
 
 /// Content of a versioned row. The version with the greatest stamp wins on every member.
 #[derive(Clone, PartialEq, Debug)]
@@ -158,6 +159,34 @@ impl RowOp {
         }
     }
 
+    /// Size of the operation, in bytes.
+    pub fn size(&self) -> usize {
+        let texts = match self {
+            RowOp::Publish {
+                service, instance, ..
+            } => service.size() + instance.size(),
+            RowOp::Withdraw { service, row, .. } => service.size() + row.size(),
+            RowOp::ClientGone { .. } => 0,
+            RowOp::Versioned {
+                service, row, value, ..
+            } => {
+                let value = match value {
+                    VersionedValue::Beat(instance) | VersionedValue::Mirror(Some(instance)) => {
+                        instance.size()
+                    }
+                    VersionedValue::Override(over) => over.metadata.size(),
+                    VersionedValue::NoBeat { .. }
+                    | VersionedValue::NoOverride
+                    | VersionedValue::Mirror(None)
+                    | VersionedValue::NoMirror => 0,
+                };
+                service.size() + row.size() + value
+            }
+            RowOp::Record { key, record, .. } => key.size() + record.as_ref().map_or(0, Record::size),
+        };
+        texts + NUMBERS
+    }
+
     /// The provenance as far as the operation itself shows it, for operations that come without one.
     pub fn implied_provenance(&self) -> Provenance {
         let (cause, member) = match self {
@@ -170,9 +199,9 @@ impl RowOp {
                 VersionedValue::Override(_) => (Cause::Operator, stamp.member),
                 VersionedValue::Beat(_) | VersionedValue::NoOverride => (Cause::Unknown, stamp.member),
             },
-            RowOp::Record { stamp, record, .. } => match record {
-                Some(Record::Health(_)) | None => (Cause::Unknown, stamp.member),
-                Some(_) => (Cause::Operator, stamp.member),
+            RowOp::Record { key, stamp, record } => match record.is_some() && key.kind().row().is_setting {
+                true => (Cause::Operator, stamp.member),
+                false => (Cause::Unknown, stamp.member),
             },
         };
         Provenance::at(member, cause)
