@@ -172,7 +172,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Config(ConfigAction::TakeOver(ref it))
             if let (Some(path), Some(dir)) = (&it.file, &it.dir) =>
         {
-            config::take_file::into_folder(path, dir, it)
+            config::take_over::file::into_folder(path, dir, it)
         }
         Action::Config(it) => config::run(&call()?, it).await,
         Action::Secrets(it) => config::secrets::run(&call()?, it).await,

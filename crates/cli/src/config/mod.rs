@@ -6,16 +6,15 @@
 //! | `server.rs` | requests to this cluster |
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `keys.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
-//! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
-//! | `changes.rs`, `take_file/` | lists, saves and undoes change sets; merges a saved one |
+//! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_over/` | the subcommands that write |
+//! | `changes.rs` | lists, saves and undoes change sets |
 //! | `change_set.rs`, `conflict_markers.rs` | submits a set in the way that the rules ask for; conflicts in an editor |
 //! | `open_rollouts.rs` | warns of a change that ends a rollout |
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
 //! | `secrets.rs`, `reference_check.rs` | `rollcall secrets`; checks the references in a content |
 //! | `apply/`, `export_folder.rs` | publishes a folder; writes one |
 //! | `folder_names.rs`, `folder_namespaces.rs` | which configurations their arguments mean; which namespace a folder means |
-//! | `import/` | the way of all imports into the cluster, and imports of files |
-//! | `take_over/` | the import from a running Nacos server |
+//! | `import/` | the way of all imports into the cluster, from files and from a running Nacos server |
 
 pub(crate) mod apply;
 mod apply_arguments;
@@ -47,8 +46,6 @@ mod rules;
 pub(crate) mod secrets;
 pub(crate) mod server;
 mod shared_arguments;
-pub(crate) mod take_file;
-mod take_keys;
 pub(crate) mod take_over;
 mod versions;
 mod watch;
@@ -68,8 +65,8 @@ use serde_json::Value;
 pub(crate) use self::publish::read_file;
 
 use self::arguments::{ConfigAction, Export, History, Import, Several, Undo};
+use self::import::from_server::{self, FormerServer};
 use self::server::{Name, Server, parameters};
-use self::take_over::FormerServer;
 use crate::connection::author;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -118,8 +115,8 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Rollout(it) => rollout::run(call, it).await?,
         ConfigAction::Clone(it) => clone::run(call, it).await?,
         ConfigAction::TakeOver(it) => match &it.file {
-            Some(path) => Box::pin(take_file::into_namespace(call, path, &it)).await?,
-            None => take_keys::run(call, it).await?,
+            Some(path) => Box::pin(take_over::file::into_namespace(call, path, &it)).await?,
+            None => take_over::keys::run(call, it).await?,
         },
         ConfigAction::Import(it) => import(call, server, it).await?.into(),
         ConfigAction::Export(Export { file, dir, chosen }) => match dir {
@@ -222,7 +219,7 @@ async fn import(call: &Invocation, server: &Server, arguments: Import) -> Result
         overwrites,
         is_check,
     };
-    Ok(take_over::run(server, &source, &call.target.config.tls.commands).await?)
+    Ok(from_server::run(server, &source, &call.target.config.tls.commands).await?)
 }
 
 /// Writes the zip file while it arrives.

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::findings::{Findings, Kind, TOKEN_KEY_ADVICE};
 use super::inventory::{Inventory, for_all};
 use crate::config::import::ImportError;
-use crate::config::take_over::Former;
+use crate::config::import::from_server::Former;
 use crate::exit_code::{FAILURE, INCOMPLETE, SUCCESS};
 use crate::invocation::{Invocation, Outcome};
 use crate::output::Output;

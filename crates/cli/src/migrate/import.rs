@@ -10,10 +10,10 @@ use super::comparison::Comparison;
 use super::findings::{Findings, TOKEN_KEY_ADVICE};
 use super::holdings;
 use super::inventory::{Inventory, for_all};
+use crate::config::import::from_server::{self, Former};
 use crate::config::import::pipeline::Pipeline;
 use crate::config::import::{ImportError, accounts, namespaces};
 use crate::config::server::Server;
-use crate::config::take_over::{self, Former};
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::Outcome;
 use crate::output::Output;
@@ -116,7 +116,7 @@ impl Import<'_> {
         namespaces::create(pipeline, &self.inventory.naming.namespaces).await?;
         if !self.for_bridge {
             let listing = &self.inventory.configurations;
-            take_over::configurations(pipeline, self.former, listing).await?;
+            from_server::configurations(pipeline, self.former, listing).await?;
             pipeline
                 .declare_complete(listing.refused_search.is_none() && pipeline.report.n_failed == 0)
                 .await;
@@ -164,8 +164,8 @@ impl Import<'_> {
         )
         .await?;
         let listing = &self.inventory.configurations;
-        take_over::configurations(&mut pipeline, self.former, listing).await?;
-        take_over::list_only_here(&mut pipeline, &self.inventory.naming.namespaces, &listing.names).await?;
+        from_server::configurations(&mut pipeline, self.former, listing).await?;
+        from_server::list_only_here(&mut pipeline, &self.inventory.naming.namespaces, &listing.names).await?;
         // `public` and the namespace without a name are one here.
         let names: BTreeSet<_> = listing.names.iter().map(ToString::to_string).collect();
         let report = &mut pipeline.report;

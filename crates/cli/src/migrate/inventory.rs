@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use super::ai_resources::AiResources;
 use crate::config::import::ImportError;
-use crate::config::take_over::Former;
-use crate::config::take_over::listing::{self, Listing};
+use crate::config::import::from_server::Former;
+use crate::config::import::from_server::listing::{self, Listing};
 use crate::progress::Progress;
 
 pub(super) struct Inventory {

@@ -19,8 +19,8 @@ mod inventory;
 use clap::{Args, Subcommand};
 
 use crate::common_flags::{allow, json};
+use crate::config::import::from_server::{Former, FormerServer};
 use crate::config::server::Server;
-use crate::config::take_over::{Former, FormerServer};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 

@@ -6,12 +6,14 @@
 //! | `batch.rs` | writes one batch, and finds out what it has done |
 //! | `report.rs` | what the command prints, and whether it has succeeded |
 //! | `file.rs` | zip files and dumps as sources |
+//! | `from_server/` | a running Nacos server as the source |
 //! | `namespaces.rs`, `accounts.rs` | create namespaces; users, roles and permissions |
 //! | `present_accounts.rs` | compares accounts with those of this cluster |
 
 pub(crate) mod accounts;
 mod batch;
 pub(crate) mod file;
+pub(crate) mod from_server;
 pub(crate) mod namespaces;
 pub(crate) mod pipeline;
 pub(crate) mod present_accounts;

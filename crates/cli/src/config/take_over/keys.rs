@@ -5,17 +5,17 @@ use rollcall_formats::differences::{KeyChange, Typed};
 use rollcall_formats::line_diff;
 use rollcall_transfer::import::folder::content::in_style_of;
 
-use super::arguments::TakeOver;
-use super::open_rollouts::warn_of_rollout;
-use super::reference_check::wrong_reference;
-use super::{keys, lookup};
+use crate::config::arguments::TakeOver;
+use crate::config::open_rollouts::warn_of_rollout;
+use crate::config::reference_check::wrong_reference;
+use crate::config::{keys, lookup};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::short_name;
 use crate::output::{Output, note};
 
 /// Runs the command. It prints what changes.
-pub(super) async fn run(call: &Invocation, arguments: TakeOver) -> Result<Outcome, CommandError> {
+pub(crate) async fn run(call: &Invocation, arguments: TakeOver) -> Result<Outcome, CommandError> {
     let (data_id, from) = (
         arguments.data_id.unwrap_or_default(),
         arguments.from.unwrap_or_default(),

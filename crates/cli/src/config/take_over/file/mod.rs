@@ -21,10 +21,10 @@ use rollcall_transfer::changes::file::{self, MAX_FILE_BYTES};
 use rollcall_transfer::import::folder::{Folder, FolderWriter, Layout};
 
 use self::plan::{Destination, Planned, name_of, names_in};
-use super::arguments::TakeOver;
-use super::change_set::{ChangeSet, Route, named};
-use super::lookup;
-use super::open_rollouts::OpenRollouts;
+use crate::config::arguments::TakeOver;
+use crate::config::change_set::{ChangeSet, Route, named};
+use crate::config::lookup;
+use crate::config::open_rollouts::OpenRollouts;
 use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -49,7 +49,7 @@ fn read(path: &Path, arguments: &TakeOver) -> Result<ChangeFile, CommandError> {
 }
 
 /// Merges into a namespace, and submits one set.
-pub(super) async fn into_namespace(
+pub(crate) async fn into_namespace(
     call: &Invocation,
     path: &Path,
     arguments: &TakeOver,
