@@ -13,15 +13,14 @@ use tokio::time::{Instant, sleep};
 use crate::connection::node_url::NodeUrl;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
-use crate::output::{Output, counted, note};
+use crate::naming::clients::note_clients;
+use crate::output::{Output, counted};
 use crate::progress::Progress;
 
 /// Time between two looks at the connections of a node that is drained.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Time in which a client that has left registers at another member.
 const ARRIVAL_TIME: Duration = Duration::from_secs(5);
-/// Clients that are named.
-const N_NAMED: usize = 20;
 
 /// Moves the gRPC clients of a member to the others, and keeps new ones away
 #[derive(Args)]
@@ -87,14 +86,13 @@ pub(crate) async fn drain(
         }
         sleep(POLL_INTERVAL).await;
     };
-    for client in absent.iter().take(N_NAMED) {
+    note_clients(absent.iter().map(|client| {
         let finding = match after.iter().any(|other| other.identity == client.identity) {
             true => "stays",
             false => "has left, and is at no other member",
         };
-        let application = client.identity.application.as_deref().unwrap_or("a client");
-        note(format_args!("{application} at {} {finding}", client.identity.ip));
-    }
+        (&client.identity, finding.to_owned())
+    }));
     let n_asked = before
         .iter()
         .filter(|client| client.identity.node == member)

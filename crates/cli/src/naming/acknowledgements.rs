@@ -9,6 +9,7 @@ use rollcall_api_types::naming::{
 use rollcall_api_types::{Name, Page, Span};
 use tokio::time::{Instant, sleep};
 
+use super::clients::note_clients;
 use super::selection::short_name;
 use crate::error::CommandError;
 use crate::exit_code::FAILURE;
@@ -17,8 +18,6 @@ use crate::output::{Output, counted, note};
 
 /// Time between two looks at the subscribers.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Late subscribers that are named.
-const N_NAMED: usize = 20;
 
 /// Waits for at most `patience`. The change stays in force, whatever the outcome is.
 pub(super) async fn wait(
@@ -47,16 +46,10 @@ pub(super) async fn wait(
         }
     }
     let mut outcome = Outcome::without(output, &late.missing);
-    for SubscriberInfo {
-        identity, service, ..
-    } in late.items.iter().take(N_NAMED)
-    {
-        let application = identity.application.as_deref().unwrap_or("a client");
-        let (ip, service) = (&identity.ip, short_name(service));
-        note(format_args!(
-            "{application} at {ip} has not acknowledged the list of {service}"
-        ));
-    }
+    note_clients(late.items.iter().map(|one| {
+        let finding = format!("has not acknowledged the list of {}", short_name(&one.service));
+        (&one.identity, finding)
+    }));
     match late.items.len() {
         0 if late.missing.is_empty() => note("all subscribers have acknowledged the list"),
         0 => note("the subscribers at the other members have acknowledged the list"),

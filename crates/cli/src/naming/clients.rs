@@ -3,8 +3,8 @@
 use clap::Args;
 use rollcall_api_types::Page;
 use rollcall_api_types::naming::{
-    BusiestQuery, CallerOrder, ClientInfo, ClientsQuery, LastRead, ListClients, ListLastReads,
-    ListSubscribers, PushState, ServiceReads, SubscriberInfo, SubscribersQuery,
+    BusiestQuery, CallerOrder, ClientIdentity, ClientInfo, ClientsQuery, LastRead, ListClients,
+    ListLastReads, ListSubscribers, PushState, ServiceReads, SubscriberInfo, SubscribersQuery,
 };
 
 use super::selection::{Selection, Subject, short_name};
@@ -20,6 +20,8 @@ use crate::site_remarks::warn_of_readers;
 
 /// The number of names that a cell shows.
 const NAMES_IN_A_CELL: usize = 2;
+/// The number of clients that get a note of their own.
+const N_NAMED: usize = 20;
 
 /// Lists who subscribes to a service, and whether the last push has arrived
 #[derive(Args)]
@@ -221,4 +223,12 @@ fn first_names(mut names: Vec<String>) -> Cell {
     names.truncate(NAMES_IN_A_CELL);
     names.extend((n_more > 0).then(|| format!("+{n_more}")));
     cell(names.join(","))
+}
+
+/// Prints a note for each of the first clients: its application and address, and then the words that come with it.
+pub(crate) fn note_clients<'a>(findings: impl Iterator<Item = (&'a ClientIdentity, String)>) {
+    for (client, finding) in findings.take(N_NAMED) {
+        let application = client.application.as_deref().unwrap_or("a client");
+        note(format_args!("{application} at {} {finding}", client.ip));
+    }
 }
