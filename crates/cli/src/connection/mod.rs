@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `target.rs`, `node_url.rs`, `profile.rs` | which nodes are asked, and as who |
 //! | `nodes.rs`, `refusal.rs` | failover between the nodes; failures |
+//! | `nacos_form.rs` | failures of the paths outside the native API |
 //! | `up_to_date.rs` | linearizable reads |
 //! | `nacos_probe.rs` | tells a Nacos server from a node |
 //! | `credentials.rs` | tokens, and their renewal |
@@ -13,6 +14,7 @@ pub(crate) mod credentials;
 mod endpoints;
 mod error;
 pub(crate) mod event_stream;
+mod nacos_form;
 pub(crate) mod nacos_probe;
 pub(crate) mod node_url;
 mod nodes;
@@ -42,7 +44,7 @@ use self::event_stream::EventReader;
 use self::node_url::NodeUrl;
 use self::nodes::Nodes;
 pub(crate) use self::nodes::READINESS;
-pub(crate) use self::refusal::{Refusal, Retry};
+pub(crate) use self::refusal::{Doubt, Refusal, Retry};
 use self::target::Target;
 
 /// Longest time without any byte of an answer. Streams have a heartbeat more often.
@@ -163,10 +165,6 @@ impl Connection {
                     let colon = if why.is_empty() { "" } else { ": " };
                     format!("{origin} asks for a login, and this command has no token{colon}{why}")
                 }
-                // The words of Nacos for an account that has ended.
-                (Some(denial), _) if denial.contains("authorization failed") => format!(
-                    "{origin} refuses the token: its account is locked or removed, or may not reach all that the command names"
-                ),
                 (Some(denial), _) => format!("{origin} refuses the token: {denial}"),
             };
             Refusal { text, ..refusal }

@@ -7,8 +7,9 @@ use std::time::Duration;
 use reqwest::{Method, Request, Response, StatusCode};
 use rollcall_api_types::webhooks::{RotateWebhookSecret, SkipWebhookEvent};
 use rollcall_api_types::{ApiError, Endpoint, ErrorCode};
-use rollcall_configs::refusal::RULE_PREFIX;
 use tokio::time::{Instant, sleep};
+
+use super::nacos_form;
 
 /// The paths of writes that are not idempotent. A second undo takes back the first, a second rotation ends the secret
 /// that is still in use, and a second skip drops the next event too.
@@ -18,9 +19,6 @@ const SENT_ONCE: [&str; 4] = [
     RotateWebhookSecret::PATH,
     SkipWebhookEvent::PATH,
 ];
-/// Marks a write that the store has neither confirmed nor refused, for nodes and routes that do not send the field
-/// `unconfirmed`.
-const UNCONFIRMED: &str = "did not find the Leader node";
 
 /// Reason why there is no good answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -105,10 +103,10 @@ impl Refusal {
         }
         let body = response.text().await.unwrap_or_default();
         let error = serde_json::from_str::<ApiError>(&body).ok();
-        let is_unconfirmed = error
-            .as_ref()
-            .and_then(|error| error.unconfirmed)
-            .unwrap_or_else(|| body.contains(UNCONFIRMED));
+        let is_unconfirmed = match &error {
+            Some(error) => error.unconfirmed == Some(true),
+            None => nacos_form::is_unconfirmed(&body),
+        };
         let is_in_doubt = status == StatusCode::SERVICE_UNAVAILABLE
             && match repetition {
                 Repetition::Harmless => false,
@@ -155,22 +153,15 @@ impl Refusal {
 
     /// True when a creation has failed because the thing exists, and an earlier attempt of the same request may have made it.
     pub(crate) fn is_own_conflict(&self) -> bool {
-        // Namespaces have the status and the words of Nacos.
-        let exists = self.status == Some(StatusCode::CONFLICT) || self.text.contains("already exist");
-        exists && self.doubt == Some(Doubt::EarlierAttempt)
+        self.status == Some(StatusCode::CONFLICT) && self.doubt == Some(Doubt::EarlierAttempt)
     }
 
     /// The reason, if the caller is refused: the native API says 401 for wrong credentials, and all other paths say 403.
     pub(super) fn denial(&self) -> Option<String> {
-        if self.code.is_some() {
-            return (self.code == Some(ErrorCode::Unauthenticated)).then(|| self.text.clone());
+        match self.code {
+            Some(code) => (code == ErrorCode::Unauthenticated).then(|| self.text.clone()),
+            None => nacos_form::denial(self.status?, &self.text),
         }
-        let page: serde_json::Value = serde_json::from_str(&self.text).ok()?;
-        let message = page["message"].as_str().map(str::to_owned);
-        let is_of_rule = page["data"]
-            .as_str()
-            .is_some_and(|text| text.starts_with(RULE_PREFIX));
-        message.filter(|_| self.status == Some(StatusCode::FORBIDDEN) && !is_of_rule)
     }
 }
 
@@ -214,14 +205,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_field_or_the_phrase_of_older_nodes_puts_a_write_in_doubt() {
+    async fn the_field_or_the_phrase_of_nacos_puts_a_write_in_doubt() {
         for body in [
             r#"{"code":"unavailable","message":"late","unconfirmed":true}"#,
-            r#"{"code":"unavailable","message":"the store did not find the Leader node"}"#,
             "the store did not find the Leader node",
         ] {
             assert_eq!(doubt_of(body).await, Some(Doubt::LastAttempt), "{body}");
         }
-        assert_eq!(doubt_of(r#"{"code":"unavailable","message":"busy"}"#).await, None);
+    }
+
+    #[tokio::test]
+    async fn the_words_of_a_native_error_decide_nothing() {
+        for body in [
+            r#"{"code":"unavailable","message":"busy"}"#,
+            r#"{"code":"unavailable","message":"the store did not find the Leader node"}"#,
+        ] {
+            assert_eq!(doubt_of(body).await, None, "{body}");
+        }
     }
 }

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::ImportError;
 use super::pipeline::Pipeline;
+use crate::connection::Doubt;
 
 /// Creates those that have no name here yet. One that cannot be created is named, and keeps nothing else out.
 pub(crate) async fn create(pipeline: &mut Pipeline<'_>, wanted: &[Namespace]) -> Result<(), ImportError> {
@@ -60,7 +61,11 @@ pub(crate) async fn create(pipeline: &mut Pipeline<'_>, wanted: &[Namespace]) ->
         };
         match created {
             Ok(_) => {}
-            Err(refusal) if refusal.is_own_conflict() => {}
+            // Nacos has no status of its own for a namespace that exists.
+            Err(refusal)
+                if is_named.is_none()
+                    && refusal.doubt == Some(Doubt::EarlierAttempt)
+                    && here.namespaces().await?.iter().any(|made| made.id == id) => {}
             Err(refusal) if refusal.status.is_some_and(|status| status.is_client_error()) => {
                 pipeline.report.fail(format_args!("namespace {id}: {refusal}"));
             }
