@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use rollcall_api_types::ErrorCode;
+use rollcall_api_types::{ErrorCode, Name};
 use rollcall_outbound::RequestError;
 use rollcall_platform::files::saved_file::TextError;
 use rollcall_platform::printable::Printable;
@@ -13,7 +13,6 @@ use rollcall_transfer::import::folder::Faults;
 
 use crate::backup::BackupError;
 use crate::config::import::ImportError;
-use crate::config::server::Name;
 use crate::connection::{ClientError, Refusal};
 use crate::exit_code::{BAD_SETTINGS, FAILURE, NO_SUCH_PROGRAM, NOT_EXECUTABLE};
 use crate::restore::RestoreError;
@@ -65,7 +64,7 @@ pub(crate) enum CommandError {
     NoNamespace(String),
     #[error("several namespaces have the name {}. Give one of their ids: {}", Printable(.0), Printable(.1.join(", ")))]
     SeveralNamespaces(String, Vec<String>),
-    #[error("there is no configuration {} in group {} of namespace {}", .0.data_id, .0.group, .0.namespace)]
+    #[error("there is no configuration {} in group {} of namespace {}", .0.name, .0.group, .0.namespace)]
     NoConfiguration(Name),
     #[error("there is no history, name a file to compare with")]
     NoHistory,

@@ -8,7 +8,7 @@ use super::findings::ContentWarning;
 use crate::{ErrorDetail, Etag, Name, default_namespace};
 
 /// Which configurations of a namespace to export. All filters must hold. Gray releases are not exported.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ExportQuery {
     /// The id of the namespace.

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use rollcall_api_types::Name;
-use rollcall_configs::draft::{TEXT, kind_of};
+use rollcall_api_types::configurations::Configuration;
 use rollcall_formats::differences::{Choice, KeysError, Merge, Typed};
 use rollcall_formats::line_diff;
 
@@ -12,9 +12,9 @@ use rollcall_transfer::import::folder::content::in_style_of;
 
 use super::arguments::{Attributes, Publishing};
 use super::conflict_markers::{keeping, left_marker, marked, new_draft, open_editor};
-use super::publish::{Draft, NO_MD5, publish, refuse_encrypted, saved_content};
-use super::server::{Configuration, Server};
-use super::{keys, lookup};
+use super::publish::{Draft, kind_to_check, md5_of, publish, saved_content};
+use super::{clear_text, keys, lookup};
+use crate::connection::LONG_RETRY;
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::naming::selection::short_name;
@@ -22,20 +22,14 @@ use crate::output::{counted, note};
 use crate::terminal::{agrees, has_terminal};
 
 /// Runs the command.
-pub(super) async fn edit(
-    call: &Invocation,
-    server: &Server,
-    name: &Name,
-    how: Publishing,
-) -> Result<String, CommandError> {
+pub(super) async fn edit(call: &Invocation, name: &Name, how: Publishing) -> Result<String, CommandError> {
     lookup::check_namespace(call, &name.namespace).await?;
-    let now = server.find(&name.clone().into()).await?.unwrap_or_default();
-    refuse_encrypted(&now)?;
-    let text = now.content.clone().unwrap_or_default();
+    let now = editable(call, name).await?;
+    let text = now.as_ref().map(|now| now.content.clone()).unwrap_or_default();
     let draft = new_draft(&name.name, &text)?;
     let path = draft.to_path_buf();
     let has_edits = || fs::read(&path).map_or_else(|_| path.exists(), |saved| saved != text.as_bytes());
-    match edit_and_publish(call, server, (name, now), how, &path).await {
+    match edit_and_publish(call, (name, now), how, &path).await {
         Ok(done) => Ok(done),
         Err(reason) if !has_edits() => Err(reason),
         Err(reason) => Err(keeping(draft, reason)),
@@ -45,8 +39,7 @@ pub(super) async fn edit(
 /// Each round after the first needs the author's consent.
 async fn edit_and_publish(
     call: &Invocation,
-    server: &Server,
-    (name, mut base): (&Name, Configuration),
+    (name, mut base): (&Name, Option<Configuration>),
     how: Publishing,
     path: &Path,
 ) -> Result<String, CommandError> {
@@ -55,42 +48,45 @@ async fn edit_and_publish(
         let saved = open_editor(path).and_then(|()| fs::read(path));
         let saved = saved.map_err(|error| CommandError::Editor(path.to_owned(), error))?;
         let edited = saved_content(saved).map_err(|error| CommandError::Read("the draft".into(), error))?;
-        let text = base.content.as_deref().unwrap_or_default();
+        let text = base.as_ref().map_or("", |base| &base.content);
         if edited == text {
             return Ok("nothing has changed\n".to_owned());
         }
         if let Some(doubts) = &doubts {
-            confirm(name, kind_in(name, &base), [text, &edited], doubts)?;
+            confirm(name, &kind_to_check(name, base.as_ref()), [text, &edited], doubts)?;
         }
         let new = Draft {
             text: Some(edited.clone()),
             attributes: Attributes::default(),
-            md5: base.md5.as_deref().or(Some(NO_MD5)),
+            md5: Some(md5_of(base.as_ref())),
             how: how.clone(),
             is_dry_run: false,
         };
-        let failure = match publish(call, server, name, new).await {
+        let failure = match publish(call, name, new).await {
             Err(failure) if has_terminal() => failure,
             outcome => return outcome,
         };
-        let newer = server.find(&name.clone().into()).await.ok().flatten();
-        let Some(newer) = newer.filter(|it| it.md5 != base.md5 && refuse_encrypted(it).is_ok()) else {
+        let newer = editable(call, name).await.ok().flatten();
+        let Some(newer) = newer.filter(|it| it.revision.md5 != md5_of(base.as_ref())) else {
             return Err(failure);
         };
-        let theirs = newer.content.as_deref().unwrap_or_default();
-        let (merged, found) = merged(kind_in(name, &newer), [text, &edited, theirs]);
+        let theirs = &newer.content;
+        let (merged, found) = merged(&kind_to_check(name, Some(&newer)), [text, &edited, theirs]);
         fs::write(path, in_style_of(theirs, &merged)).map_err(CommandError::NoDraft)?;
         note(format_args!(
             "somebody has published {} meanwhile; the editor now has the changes of both",
             short_name(name)
         ));
-        (base, doubts) = (newer, Some(found));
+        (base, doubts) = (Some(newer), Some(found));
     }
 }
 
-fn kind_in<'a>(name: &Name, configuration: &'a Configuration) -> &'a str {
-    let named = configuration.r#type.as_deref().filter(|kind| *kind != TEXT);
-    named.unwrap_or_else(|| kind_of(&name.name))
+/// The present configuration, unless it has an encryption key. Clients would decrypt the new text with that key, and fail.
+async fn editable(call: &Invocation, name: &Name) -> Result<Option<Configuration>, CommandError> {
+    match lookup::formal(&call.connection.retrying(LONG_RETRY), name).await? {
+        Some(present) if clear_text::has_key(call, &present).await? => Err(CommandError::Encrypted),
+        present => Ok(present),
+    }
 }
 
 /// The merged text with markers around its conflicts, and what its author should check.

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
 use std::path::Path;
 
-use reqwest::Method;
 use rollcall_ai::layout::is_own_group;
 use rollcall_api_types::configurations::{
-    Baseline, ExportConfigurations, ListConfigurationVersions, VersionsQuery,
+    Baseline, ExportConfigurations, ExportQuery, ListConfigurationVersions, VersionsQuery,
 };
-use rollcall_api_types::{Endpoint, Name, Paging};
+use rollcall_api_types::{Name, Paging};
 use rollcall_configs::draft::{is_encrypted, kind_of};
 use rollcall_formats::syntax;
 use rollcall_transfer::import::Item;
@@ -21,9 +20,8 @@ use super::folder_names::chosen;
 use super::folder_namespaces::{FolderNamespaces, Places, applied_folders, baselines};
 use super::import::ImportError;
 use super::lookup;
-use super::server::Server;
 use crate::common_flags::InGroup;
-use crate::connection::Refusal;
+use crate::connection::{LONG_RETRY, Refusal};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::{Output, counted, note};
@@ -31,7 +29,6 @@ use crate::output::{Output, counted, note};
 /// Writes all namespaces that the caller may read, or the one in `place`. With `texts`, only the configurations that they name.
 pub(super) async fn run(
     call: &Invocation,
-    server: &Server,
     dir: &Path,
     place: &InGroup,
     texts: &[String],
@@ -50,7 +47,7 @@ pub(super) async fn run(
         if texts.is_empty() && !writer.is_empty() {
             applied.extend(if_available(baselines(call, id).await));
         }
-        for item in download(server, id, group).await? {
+        for item in download(call, id, group).await? {
             items.insert(Name::new(id, &item.group, &item.data_id), item);
         }
     }
@@ -215,9 +212,18 @@ fn warn_of_syntax(name: &Name, content: &str) {
 }
 
 /// The configurations of a namespace, all from one moment.
-async fn download(server: &Server, namespace: &str, group: Option<&str>) -> Result<Vec<Item>, CommandError> {
-    let request = server.request(Method::GET, ExportConfigurations::PATH);
-    let request = request.query(&[("namespace", Some(namespace)), ("group", group)]);
+async fn download(
+    call: &Invocation,
+    namespace: &str,
+    group: Option<&str>,
+) -> Result<Vec<Item>, CommandError> {
+    let query = ExportQuery {
+        namespace: namespace.into(),
+        group: group.map(Into::into),
+        ..ExportQuery::default()
+    };
+    let connection = call.connection.retrying(LONG_RETRY);
+    let zip = connection.call::<ExportConfigurations>(&query, &()).await?;
     let unbounded = Bounds {
         files: usize::MAX,
         content: usize::MAX,
@@ -226,7 +232,7 @@ async fn download(server: &Server, namespace: &str, group: Option<&str>) -> Resu
     };
     let source = format!("the export of namespace {namespace}");
     let damaged = |fault| ImportError::Zip(source.clone(), fault);
-    let mut archive = Archive::open(Cursor::new(server.fetch(request).await?), unbounded).map_err(damaged)?;
+    let mut archive = Archive::open(Cursor::new(zip), unbounded).map_err(damaged)?;
     let mut items = Vec::new();
     for entry in archive.entries().map_err(damaged)? {
         match entry.map_err(damaged)? {

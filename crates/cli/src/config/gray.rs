@@ -9,7 +9,7 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{GrayAction, OneGrayRelease, Publishing};
 use super::lookup;
-use super::publish::{check_syntax, kind_to_check_after, read_file};
+use super::publish::{check_syntax, kind_to_check, read_file};
 use super::reference_check::{warn_of_published, warn_of_references};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -85,7 +85,7 @@ async fn put(
             "name the clients of the gray release, with --ip or --tag".into(),
         ));
     }
-    let kind = kind_to_check_after(&name, configuration.as_ref());
+    let kind = kind_to_check(&name, configuration.as_ref());
     let warning = check_syntax(&name, &kind, &content, how.check)?;
     warn_of_references(&call.connection, &name, &content).await;
     let done = format!(

@@ -162,9 +162,18 @@ pub(super) async fn present(
     }
 }
 
+/// The configuration, if it has a text for everybody.
+pub(super) async fn formal(
+    connection: &Connection,
+    name: &Name,
+) -> Result<Option<Configuration>, CommandError> {
+    let (version, found) = present(connection, name).await?;
+    Ok(found.filter(|_| version.0 > 0))
+}
+
 /// The failure for a configuration that does not exist.
 pub(super) async fn missing(call: &Invocation, name: &Name) -> CommandError {
-    hinted(call, name, CommandError::NoConfiguration(name.clone().into())).await
+    hinted(call, name, CommandError::NoConfiguration(name.clone())).await
 }
 
 /// Adds to the failure for a missing configuration where one of this name is.

@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `arguments.rs`, `*_arguments.rs`, `plan_flags.rs` | the arguments |
-//! | `server.rs` | requests to this cluster |
+//! | `server.rs`, `clear_text.rs` | requests to this cluster outside the native API |
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `keys.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_over/` | the subcommands that write |
@@ -21,6 +21,7 @@ mod apply_arguments;
 pub(crate) mod arguments;
 mod change_set;
 mod changes;
+mod clear_text;
 mod clone;
 mod compare;
 mod conflict_markers;
@@ -53,8 +54,8 @@ mod watch;
 use std::io::{self, Write as _};
 
 use reqwest::Method;
-use rollcall_api_types::configurations::ExportConfigurations;
-use rollcall_api_types::{Endpoint, Name as FullName};
+use rollcall_api_types::Name;
+use rollcall_api_types::configurations::{ExportConfigurations, ExportQuery};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_platform::files::new_file::NewFile;
@@ -66,8 +67,8 @@ pub(crate) use self::publish::read_file;
 
 use self::arguments::{ConfigAction, Export, History, Import, Several, Undo};
 use self::import::from_server::{self, FormerServer};
-use self::server::{Name, Server, parameters};
-use crate::connection::author;
+use self::server::{Server, parameters};
+use crate::connection::{LONG_RETRY, author};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::short_name;
@@ -76,7 +77,6 @@ use crate::progress::Progress;
 
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outcome, CommandError> {
-    let server = &Server::new(call.connection.clone(), &call.context_path().await?);
     Ok(match action {
         ConfigAction::List(it) => lists::list(call, it).await?,
         ConfigAction::Search(it) => lists::search(call, it).await?,
@@ -84,8 +84,8 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Watch { of, protocol } => {
             watch::run(call, of.name(call).await?, protocol.transport()).await?
         }
-        ConfigAction::History(it) => history(call, server, it).await?,
-        ConfigAction::Get(it) => versions::get(call, server, it).await?.into(),
+        ConfigAction::History(it) => history(call, it).await?,
+        ConfigAction::Get(it) => versions::get(call, it).await?.into(),
         ConfigAction::Diff(it) if it.change.is_some() || it.since.is_some() => {
             changes::diff(call, &it).await?
         }
@@ -101,14 +101,14 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
                 None => versions::diff(call, &name, &it).await?,
             }
         }
-        ConfigAction::Put(it) => publish::put(call, server, it).await?.into(),
+        ConfigAction::Put(it) => publish::put(call, it).await?.into(),
         ConfigAction::Apply(it) => apply::run(call, it).await?,
-        ConfigAction::Edit { of, how } => edit::edit(call, server, &of.name(call).await?, how).await?.into(),
+        ConfigAction::Edit { of, how } => edit::edit(call, &of.name(call).await?, how).await?.into(),
         ConfigAction::Rollback { of, version, why } => {
             publish::roll_back(call, &of.name(call).await?, version, why.note).await?
         }
         ConfigAction::Remove { of, why } => publish::remove(call, of.name(call).await?, why.note).await?,
-        ConfigAction::Undo(it) => undo(call, server, it).await?,
+        ConfigAction::Undo(it) => undo(call, it).await?,
         ConfigAction::Gray(it) => gray::run(call, it).await?,
         ConfigAction::Proposal(it) => proposals::run(call, it).await?,
         ConfigAction::Rule(it) => rules::run(call, it).await?,
@@ -118,32 +118,33 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
             Some(path) => Box::pin(take_over::file::into_namespace(call, path, &it)).await?,
             None => take_over::keys::run(call, it).await?,
         },
-        ConfigAction::Import(it) => import(call, server, it).await?.into(),
+        ConfigAction::Import(it) => import(call, it).await?.into(),
         ConfigAction::Export(Export { file, dir, chosen }) => match dir {
             Some(dir) => {
                 let names: Vec<_> = file.into_iter().chain(chosen.data_id).collect();
-                Box::pin(export_folder::run(call, server, &dir, &chosen.place, &names)).await?
+                Box::pin(export_folder::run(call, &dir, &chosen.place, &names)).await?
             }
-            None => export(call, server, &file.unwrap_or_default(), &chosen)
-                .await?
-                .into(),
+            None => export(call, &file.unwrap_or_default(), &chosen).await?.into(),
         },
-        ConfigAction::Complete => server.declare_complete().await.map(|()| Outcome::silent())?,
+        ConfigAction::Complete => {
+            Server::of(call).await?.declare_complete().await?;
+            Outcome::silent()
+        }
     })
 }
 
-async fn history(call: &Invocation, server: &Server, arguments: History) -> Result<Outcome, CommandError> {
+async fn history(call: &Invocation, arguments: History) -> Result<Outcome, CommandError> {
     let Some(data_id) = &arguments.data_id else {
         return changes::history(call, &arguments).await;
     };
     let name = lookup::checked_name(call, data_id, &arguments.place).await?;
     Ok(match arguments.key {
         Some(key) => keys::history(call, &name, key).await?.into(),
-        None => versions::history(call, server, &name).await?.into(),
+        None => versions::history(call, &name).await?.into(),
     })
 }
 
-async fn undo(call: &Invocation, server: &Server, arguments: Undo) -> Result<Outcome, CommandError> {
+async fn undo(call: &Invocation, arguments: Undo) -> Result<Outcome, CommandError> {
     if let Some(id) = arguments.change {
         return changes::undo(call, id, &arguments).await;
     }
@@ -153,7 +154,7 @@ async fn undo(call: &Invocation, server: &Server, arguments: Undo) -> Result<Out
         None => {
             let last = changes::last_of(call, &name).await;
             let about = last.map(|change| changes::about_undone_file(&change, &name));
-            lookup::with_hint(call, &name, undo_last(server, &name.clone().into(), about).await).await?
+            lookup::with_hint(call, &name, undo_last(call, &name, about).await).await?
         }
     };
     reference_check::warn_of_published(&call.connection, &name).await;
@@ -162,19 +163,17 @@ async fn undo(call: &Invocation, server: &Server, arguments: Undo) -> Result<Out
 
 /// `about` describes the last change of the content.
 async fn undo_last(
-    server: &Server,
+    call: &Invocation,
     name: &Name,
     about: Option<Vec<String>>,
 ) -> Result<Outcome, CommandError> {
+    let server = Server::of(call).await?;
     let (mut form, user) = (parameters(name).to_vec(), author());
     form.extend(user.as_deref().map(|user| ("srcUser", user)));
     // A caller may have the right to write without that to read.
     let md5 = async || {
-        server
-            .find(name)
-            .await
-            .ok()
-            .map(|found| found.and_then(|found| found.md5))
+        let found = lookup::formal(&call.connection, name).await.ok()?;
+        Some(found.map(|found| found.revision.md5))
     };
     let before = md5().await;
     let request = server.own_request(Method::POST, "/rollcall/configurations/undo");
@@ -190,11 +189,12 @@ async fn undo_last(
         (Some(_), Some(_)) => ", which was one of its attributes or of a gray release",
         _ => "",
     };
-    let name = short_name(&FullName::new("", &name.group, &name.data_id));
+    let name = short_name(&Name::new("", &name.group, &name.name));
     Ok(Output::line(format!("took back the last change of {name}{result}")).into())
 }
 
-async fn import(call: &Invocation, server: &Server, arguments: Import) -> Result<String, CommandError> {
+async fn import(call: &Invocation, arguments: Import) -> Result<String, CommandError> {
+    let server = &Server::of(call).await?;
     let (overwrites, is_check) = (arguments.overwrite, arguments.check);
     let Some(url) = arguments.from else {
         let policy = if overwrites {
@@ -223,12 +223,7 @@ async fn import(call: &Invocation, server: &Server, arguments: Import) -> Result
 }
 
 /// Writes the zip file while it arrives.
-async fn export(
-    call: &Invocation,
-    server: &Server,
-    file: &str,
-    chosen: &Several,
-) -> Result<String, CommandError> {
+async fn export(call: &Invocation, file: &str, chosen: &Several) -> Result<String, CommandError> {
     let names = match chosen.data_id.is_empty() && chosen.place.group.is_none() {
         true => Vec::new(),
         false => chosen.names(call).await?,
@@ -241,22 +236,19 @@ async fn export(
         return Err(CommandError::Usage("a zip file holds only one namespace".into()));
     }
     lookup::check_namespace(call, namespace).await?;
-    // A list of all names in a group could be too long for a URL.
-    let filter: Vec<_> = match chosen.data_id.is_empty() {
-        true => chosen
-            .place
-            .group
-            .iter()
-            .map(|group| ("group", group.clone()))
-            .collect(),
-        false => names
-            .iter()
-            .map(|it| ("item", format!("{}/{}", it.group, it.name)))
-            .collect(),
+    let mut query = ExportQuery {
+        namespace: namespace.clone(),
+        ..ExportQuery::default()
     };
-    let request = server.request(Method::GET, ExportConfigurations::PATH);
-    let request = request.query(&[("namespace", namespace)]).query(&filter);
-    let mut response = server.open(request).await?;
+    // A list of all names in a group could be too long for a URL.
+    match chosen.data_id.is_empty() {
+        true => query.group.clone_from(&chosen.place.group),
+        false => query
+            .item
+            .extend(names.iter().map(|it| format!("{}/{}", it.group, it.name))),
+    }
+    let connection = call.connection.retrying(LONG_RETRY);
+    let mut response = connection.download::<ExportConfigurations>(&query).await?;
     let unwritable = |error| CommandError::Write(file.to_owned(), error);
     let mut new = (file != STANDARD_OUTPUT)
         .then(|| NewFile::create(file))

@@ -5,31 +5,32 @@ use std::io::{self, Read};
 
 use rollcall_api_types::bridge::GetBridge;
 use rollcall_api_types::configurations::{
-    self, PublishBody, PublishConfiguration, RemoveConfiguration, RemoveQuery, RestoreBody,
+    Configuration, PublishBody, PublishConfiguration, RemoveConfiguration, RemoveQuery, RestoreBody,
     RestoreConfiguration,
 };
-use rollcall_api_types::{Name, NoQuery, U64};
-use rollcall_configs::draft::{ENCRYPTED_PREFIX, TEXT, kind_of};
+use rollcall_api_types::{ErrorCode, Name, NoQuery, U64};
+use rollcall_configs::draft::{ENCRYPTED_PREFIX, kind_of};
 use rollcall_configs::refusal::Refusal;
-use rollcall_configs::risk::{Risk, way_to_insist};
+use rollcall_configs::risk::Risk;
 use rollcall_formats::syntax;
 use rollcall_formats::warning::first_warning;
 use rollcall_platform::files::saved_file::{STANDARD_INPUT, TextError, check_no_zero_byte};
 use rollcall_platform::printable::Printable;
 use rollcall_transfer::import::{broken_rule, content_of};
+use tokio::time::Instant;
 
 use super::arguments::{Attributes, Publishing, Put};
-use super::lookup;
 use super::open_rollouts::{OpenRollouts, warn_of_rollout};
 use super::reference_check::{warn_of_published, wrong_reference};
-use super::server::{Configuration, Server};
+use super::{clear_text, lookup};
+use crate::connection::{Connection, LONG_RETRY};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::{arguments_for, short_name};
 use crate::output::Output;
 
 /// No text has this MD5. So a publication with this condition can only create a configuration.
-pub(super) const NO_MD5: &str = "none";
+const NO_MD5: &str = "none";
 
 /// What an author wants to publish.
 pub(super) struct Draft<'a> {
@@ -42,7 +43,7 @@ pub(super) struct Draft<'a> {
 }
 
 /// `config put`.
-pub(super) async fn put(call: &Invocation, server: &Server, arguments: Put) -> Result<String, CommandError> {
+pub(super) async fn put(call: &Invocation, arguments: Put) -> Result<String, CommandError> {
     let name = &arguments.of.name(call).await?;
     lookup::check_namespace(call, &name.namespace).await?;
     let draft = Draft {
@@ -52,12 +53,11 @@ pub(super) async fn put(call: &Invocation, server: &Server, arguments: Put) -> R
         how: arguments.how,
         is_dry_run: arguments.dry_run,
     };
-    publish(call, server, name, draft).await
+    publish(call, name, draft).await
 }
 
 pub(super) async fn publish(
     call: &Invocation,
-    server: &Server,
     name: &Name,
     draft: Draft<'_>,
 ) -> Result<String, CommandError> {
@@ -74,100 +74,131 @@ pub(super) async fn publish(
             rule: broken_rule(&Refusal::NoText(blank.clone())),
         });
     }
-    let mut new = match (server.find_whole(&name.clone().into()).await?, md5) {
-        (Some(now), _) => now,
-        (None, None | Some(NO_MD5)) if text.is_some() => Configuration::default(),
-        // The server would create a missing configuration, because clients rely on that.
-        (None, _) => return Err(lookup::missing(call, name).await),
+    let connection = call.connection.retrying(LONG_RETRY);
+    let present = match is_dry_run {
+        true => lookup::formal(&connection, name).await?,
+        false => lookup::formal(&connection.latest(), name).await?,
     };
-    if is_dry_run && md5.is_some_and(|md5| md5 != new.md5.as_deref().unwrap_or(NO_MD5)) {
+    let present = present.as_ref();
+    let is_encrypted =
+        name.name.starts_with(ENCRYPTED_PREFIX) || present.is_some_and(|it| it.attributes.encrypted);
+    let is_clear_text = is_encrypted && text.is_some();
+    let (content, md5) = match (text, present, md5) {
+        (Some(text), Some(_), _) | (Some(text), None, None | Some(NO_MD5)) => (text, md5),
+        // A change of attributes must not take back a text that has come meanwhile.
+        (None, Some(present), _) => (present.content.clone(), md5.or(Some(&present.revision.md5))),
+        (_, None, _) => return Err(lookup::missing(call, name).await),
+    };
+    if md5.is_some_and(|md5| md5 != md5_of(present)) {
         return Err(CommandError::Failed(Refusal::Conflict.to_string()));
     }
-    // A change of attributes must not take back a text that has come meanwhile.
-    let md5 = md5
-        .map(str::to_owned)
-        .or(new.md5.clone().filter(|_| text.is_none()));
-    if text.is_some() {
-        drop_key(call, name, &mut new)?;
+    if is_clear_text {
+        clear_text::check_allowed(call, name)?;
     }
-    let checked_kind = attributes.r#type.clone().unwrap_or_else(|| {
-        let present = new.r#type.as_deref().zip(new.content.as_deref());
-        kind_to_check(name, present)
-    });
-    let differs = |wanted: &Option<String>, present: &Option<String>| {
-        wanted
-            .as_deref()
-            .is_some_and(|wanted| wanted != present.as_deref().unwrap_or_default())
+    let refuses = how.refuses_mistakes(call, is_dry_run);
+    let new = PublishBody {
+        content,
+        base_version: version_of(present),
+        note: how.why.note,
+        // `unset` is a second name for `text`.
+        kind: attributes
+            .r#type
+            .map(|kind| serde_json::from_value(kind.into()).unwrap_or_default()),
+        description: attributes.description,
+        application: attributes.application,
+        tags: attributes.tags.as_deref().map(split_tags),
     };
-    if differs(&text, &new.content)
-        || differs(&attributes.description, &new.desc)
-        || differs(&attributes.application, &new.app_name)
-        || differs(&attributes.tags, &new.config_tags)
-        || differs(&attributes.r#type, &new.r#type)
-    {
+    if !has_all_of(present, &new) {
         warn_of_rollout(&call.connection, name).await;
     }
-    new.content = text.or(new.content);
-    set_attributes(&mut new, name, attributes, how.why.note.is_some());
-    let content = new.content.as_deref().filter(|_| refuse_encrypted(&new).is_ok());
-    let refuses = how.refuses_mistakes(call, is_dry_run);
-    let warning = content.map(|content| check_syntax(name, &checked_kind, content, refuses));
-    let warning = warning.transpose()?.unwrap_or_default();
-    if let Some(wrong) = wrong_reference(
-        &call.connection,
-        name,
-        Some(&checked_kind),
-        content.unwrap_or_default(),
-    )
-    .await?
-    {
-        return Err(CommandError::Failed(wrong));
+    let warning = match is_encrypted && !is_clear_text {
+        true => String::new(),
+        false => check_content(call, name, present, &new, refuses).await?,
+    };
+    if is_dry_run {
+        return Ok(warning + "found no mistake; nothing is published\n");
     }
-    match how.why.note {
-        _ if is_dry_run => return Ok(warning + "found no mistake; nothing is published\n"),
-        // Only the native API keeps a note. It needs a base version, and all members of a release that has it.
-        Some(note) => publish_with_note(call, name, new, md5, note).await?,
-        None => server.publish(&name.clone().into(), &new, md5.as_deref()).await?,
+    match is_clear_text {
+        true => clear_text::publish(call, name, new, md5).await?,
+        false => submit(&connection, name, new, md5).await?,
     }
     Ok(warning)
 }
 
-/// Leaves the attributes in `new` that must be sent. The node keeps application and tags by itself, and the native API all.
-fn set_attributes(new: &mut Configuration, name: &Name, wanted: Attributes, is_native: bool) {
-    let kind = match new.r#type.take() {
-        // `text` would switch the node's check off, although most writers store it without meaning that.
-        Some(present) => Some(present).filter(|present| present != TEXT),
-        None => Some(kind_of(&name.name).into()),
-    };
-    new.r#type = wanted.r#type.or(kind.filter(|_| !is_native));
-    new.desc = wanted.description.or(new.desc.take().filter(|_| !is_native));
-    (new.app_name, new.config_tags) = (wanted.application, wanted.tags);
-}
-
-async fn publish_with_note(
+/// Checks the syntax and the references to secrets. Returns what [`check_syntax`] does.
+async fn check_content(
     call: &Invocation,
     name: &Name,
-    new: Configuration,
-    md5: Option<String>,
-    note: String,
-) -> Result<(), CommandError> {
-    let (base_version, present) = lookup::present(&call.connection.latest_available(), name).await?;
-    let present = present.filter(|_| base_version.0 > 0);
-    let present_md5 = present.as_ref().map_or(NO_MD5, |present| &present.revision.md5);
-    if md5.is_some_and(|md5| md5 != present_md5) {
-        return Err(CommandError::Failed(Refusal::Conflict.to_string()));
+    present: Option<&Configuration>,
+    new: &PublishBody,
+    refuses: bool,
+) -> Result<String, CommandError> {
+    let kind = new
+        .kind
+        .as_ref()
+        .map_or_else(|| kind_to_check(name, present), api_name);
+    let warning = check_syntax(name, &kind, &new.content, refuses)?;
+    match wrong_reference(&call.connection, name, Some(&kind), &new.content).await? {
+        Some(wrong) => Err(CommandError::Failed(wrong)),
+        None => Ok(warning),
     }
-    let body = PublishBody {
-        content: new.content.unwrap_or_default(),
-        base_version,
-        note: Some(note),
-        kind: serde_json::from_value(new.r#type.into()).ok(),
-        description: new.desc,
-        application: new.app_name,
-        tags: new.config_tags.as_deref().map(split_tags),
-    };
-    call.connection.call::<PublishConfiguration>(name, &body).await?;
-    Ok(())
+}
+
+/// Publishes on top of the present version. The only condition of the user is `md5`, so a version that has come meanwhile
+/// becomes the new base.
+async fn submit(
+    connection: &Connection,
+    name: &Name,
+    mut new: PublishBody,
+    md5: Option<&str>,
+) -> Result<(), CommandError> {
+    let began = Instant::now();
+    loop {
+        let mut refusal = match connection.call::<PublishConfiguration>(name, &new).await {
+            Ok(_) => return Ok(()),
+            Err(refusal) if refusal.code == Some(ErrorCode::Conflict) => refusal,
+            Err(refusal) => return Err(refusal.into()),
+        };
+        let present = lookup::formal(&connection.latest(), name).await?;
+        let present = present.as_ref();
+        if md5.is_some_and(|md5| md5 != md5_of(present)) {
+            refusal.text = Refusal::Conflict.to_string();
+            return Err(refusal.into());
+        }
+        // An attempt without a confirmation has taken effect.
+        if refusal.doubt.is_some() && has_all_of(present, &new) {
+            return Ok(());
+        }
+        // With the same version, the conflict has another cause, such as a risk.
+        if version_of(present) == new.base_version || began.elapsed() >= LONG_RETRY.patience {
+            return Err(refusal.into());
+        }
+        new.base_version = version_of(present);
+    }
+}
+
+/// The MD5 that a condition must name.
+pub(super) fn md5_of(present: Option<&Configuration>) -> &str {
+    present.map_or(NO_MD5, |present| &present.revision.md5)
+}
+
+fn version_of(present: Option<&Configuration>) -> U64 {
+    present.map_or(U64(0), |present| present.revision.version)
+}
+
+/// True when a publication would change neither the content nor an attribute.
+fn has_all_of(present: Option<&Configuration>, new: &PublishBody) -> bool {
+    present.is_some_and(
+        |Configuration {
+             content, attributes, ..
+         }| {
+            *content == new.content
+                && new.kind.is_none_or(|it| it == attributes.kind)
+                && new.description.iter().all(|it| *it == attributes.description)
+                && new.application.iter().all(|it| *it == attributes.application)
+                && new.tags.iter().all(|it| *it == attributes.tags)
+        },
+    )
 }
 
 /// The tags in a text with commas between them.
@@ -186,24 +217,11 @@ impl Publishing {
     }
 }
 
-/// The type by which to check a new content, given the `present` type and content. For a `text`, the extension counts as long as the
-/// content fits it.
-pub(super) fn kind_to_check(name: &Name, present: Option<(&str, &str)>) -> String {
-    let by_name = kind_of(&name.name);
-    match present {
-        Some((kind, content)) if kind != TEXT || syntax::mistake(by_name, content).is_some() => {
-            kind.to_owned()
-        }
-        _ => by_name.to_owned(),
-    }
-}
-
-/// The same for what the native API shows.
-pub(super) fn kind_to_check_after(name: &Name, present: Option<&configurations::Configuration>) -> String {
-    let present = present.map(|it| (api_name(&it.attributes.kind), it.content.as_str()));
-    kind_to_check(
-        name,
-        present.as_ref().map(|(kind, content)| (kind.as_str(), *content)),
+/// The type by which to check a new content that names none.
+pub(super) fn kind_to_check(name: &Name, present: Option<&Configuration>) -> String {
+    present.map_or_else(
+        || kind_of(&name.name).to_owned(),
+        |present| api_name(&present.attributes.kind),
     )
 }
 
@@ -225,29 +243,6 @@ pub(super) fn check_syntax(
             short_name(name)
         ))),
         false => Ok(format!("published, but {}\n", Printable(mistake))),
-    }
-}
-
-/// Prepares a configuration for a text that this command has not encrypted, if the user allows that.
-fn drop_key(call: &Invocation, name: &Name, new: &mut Configuration) -> Result<(), CommandError> {
-    let is_encrypted = name.name.starts_with(ENCRYPTED_PREFIX) || refuse_encrypted(new).is_err();
-    if is_encrypted && !call.connection.allowed.has(Risk::ClearText) {
-        return Err(CommandError::Failed(format!(
-            "{} is encrypted, but this command would store clear text. Publish it with a client that has the plug-in for \
-             encryption. {}",
-            short_name(name),
-            way_to_insist(Risk::ClearText.name())
-        )));
-    }
-    new.encrypted_data_key = None;
-    Ok(())
-}
-
-/// Refuses to replace an encrypted text. Clients would decrypt the new text with the former key, and fail.
-pub(super) fn refuse_encrypted(now: &Configuration) -> Result<(), CommandError> {
-    match now.encrypted_data_key.as_deref() {
-        None | Some("") => Ok(()),
-        Some(_) => Err(CommandError::Encrypted),
     }
 }
 

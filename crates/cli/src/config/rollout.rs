@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::arguments::{RolloutAction, RolloutStart};
 use super::lookup;
-use super::publish::{check_syntax, kind_to_check_after, read_file};
+use super::publish::{check_syntax, kind_to_check, read_file};
 use super::reference_check::warn_of_references;
 use super::rollout_wording::{headline, outlook, title, tone};
 use super::shared_arguments::OneConfiguration;
@@ -82,7 +82,7 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
         return Err(CommandError::Failed("content: it must not be blank".into()));
     }
     let (base_version, present) = lookup::present(&call.connection.latest_available(), &name).await?;
-    let kind = kind_to_check_after(&name, present.as_ref());
+    let kind = kind_to_check(&name, present.as_ref());
     let refuses = arguments.how.refuses_mistakes(call, arguments.dry_run);
     let warning = check_syntax(&name, &kind, &content, refuses)?;
     warn_of_references(&call.connection, &name, &content).await;

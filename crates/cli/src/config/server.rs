@@ -1,45 +1,19 @@
-//! Requests to this cluster over the APIs of Nacos, and over the paths beside them.
+//! Requests to this cluster over the APIs of Nacos, and over the paths beside them. They serve imports, `migrate`, clear text for
+//! encrypted configurations, and the commands whose native endpoints the previous release lacks.
 
-use std::time::Duration;
-
-use reqwest::{Method, RequestBuilder, Response, StatusCode};
-pub(crate) use rollcall_migration::nacos::Configuration;
-use rollcall_migration::nacos::{Namespace, error_reason};
+use reqwest::{Method, RequestBuilder};
+use rollcall_api_types::Name;
+use rollcall_migration::nacos::{Configuration, Namespace, error_reason};
 use rollcall_platform::root_cause::root_cause;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::connection::{Connection, Refusal, Retry, author};
+use crate::connection::{Connection, LONG_RETRY, Refusal};
+use crate::invocation::Invocation;
 
 /// Number of configurations on a page of a list of v3.
 const PAGE: usize = 500;
-/// For a server that refuses a request that it would take at another moment.
-pub(super) const RETRY: Retry = Retry {
-    patience: Duration::from_secs(30),
-    pause: Duration::from_millis(300),
-};
-
-/// Names of a configuration.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Name {
-    /// Namespace; `public` or an empty text for the default one.
-    pub namespace: String,
-    /// Group.
-    pub group: String,
-    /// Data id.
-    pub data_id: String,
-}
-
-impl From<rollcall_api_types::Name> for Name {
-    fn from(full: rollcall_api_types::Name) -> Self {
-        Name {
-            namespace: full.namespace,
-            group: full.group,
-            data_id: full.name,
-        }
-    }
-}
 
 /// An entry of a history.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -88,12 +62,12 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// For the nodes of a command.
-    pub(crate) fn new(client: Connection, context_path: &str) -> Self {
-        Server {
-            client,
-            context_path: context_path.to_owned(),
-        }
+    /// For the nodes of a command. May ask one for its context path.
+    pub(crate) async fn of(call: &Invocation) -> Result<Self, Refusal> {
+        Ok(Server {
+            client: call.connection.clone(),
+            context_path: call.context_path().await?,
+        })
     }
 
     /// A request to a path below the context path.
@@ -126,28 +100,19 @@ impl Server {
     /// # Errors
     /// As [`Server::send`].
     pub(crate) async fn fetch(&self, request: RequestBuilder) -> Result<Vec<u8>, Refusal> {
-        match self.open(request).await?.bytes().await {
-            Ok(body) => Ok(body.into()),
-            Err(error) => Err(Refusal::new(format!(
-                "the answer broke off: {}",
-                root_cause(&error)
-            ))),
-        }
-    }
-
-    /// As [`Server::fetch`], but returns as soon as the head of the answer is here.
-    pub(super) async fn open(&self, request: RequestBuilder) -> Result<Response, Refusal> {
-        let sent = RETRY.run(async || {
+        let sent = LONG_RETRY.run(async || {
             // Requests of this program can be repeated, because their bodies are in memory.
             let copy = request
                 .try_clone()
                 .ok_or_else(|| Refusal::new("the request cannot be sent"))?;
             self.client.send(copy).await
         });
-        sent.await.map_err(|refusal| Refusal {
+        let response = sent.await.map_err(|refusal| Refusal {
             text: error_reason(&refusal.text),
             ..refusal
-        })
+        })?;
+        let broke_off = |error| Refusal::new(format!("the answer broke off: {}", root_cause(&error)));
+        Ok(response.bytes().await.map_err(broke_off)?.into())
     }
 
     /// Says that all configurations of a former server are here.
@@ -167,10 +132,7 @@ impl Server {
 
     /// A page of the configurations of a namespace.
     pub(super) async fn page(&self, namespace: &str, no: usize) -> Result<Page<Configuration>, Refusal> {
-        let wanted = Name {
-            namespace: namespace.to_owned(),
-            ..Name::default()
-        };
+        let wanted = Name::new(namespace, "", "");
         let request = self
             .request(Method::GET, "/v3/admin/cs/config/list")
             .query(&[("search", "blur")])
@@ -179,27 +141,11 @@ impl Server {
             .await
     }
 
-    /// Everything about a configuration; `None` if there is no such one.
-    ///
-    /// # Errors
-    /// As [`Server::send`].
-    pub(crate) async fn find(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
-        let request = self.request(Method::GET, "/v3/admin/cs/config");
-        match self.send(request.query(&parameters(name))).await {
-            Ok(found) => Ok(found),
-            Err(refusal) if refusal.status == Some(StatusCode::NOT_FOUND) => Ok(None),
-            Err(refusal) => Err(refusal),
-        }
-    }
-
-    /// As [`Server::find`], also with the attributes that only v1 shows.
-    ///
-    /// # Errors
-    /// As [`Server::send`].
-    pub(crate) async fn find_whole(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
+    /// Everything about a configuration, also the attributes that only v1 shows; `None` if there is no such one.
+    pub(super) async fn find(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
         let query = [
             ("show", "all"),
-            ("dataId", &name.data_id),
+            ("dataId", &name.name),
             ("group", &name.group),
             ("tenant", &name.namespace),
         ];
@@ -211,44 +157,12 @@ impl Server {
             false => serde_json::from_slice(&body).map_err(unclear),
         }
     }
-
-    /// Publishes the text and the attributes in `now`. With `md5`, only if the present text has this MD5.
-    ///
-    /// # Errors
-    /// As [`Server::send`].
-    pub(crate) async fn publish(
-        &self,
-        name: &Name,
-        now: &Configuration,
-        md5: Option<&str>,
-    ) -> Result<(), Refusal> {
-        let (mut form, user) = (parameters(name).to_vec(), author());
-        for (field, value) in [
-            ("srcUser", &user),
-            ("content", &now.content),
-            ("type", &now.r#type),
-            ("appName", &now.app_name),
-            ("desc", &now.desc),
-            ("configTags", &now.config_tags),
-            ("encryptedDataKey", &now.encrypted_data_key),
-            ("use", &now.r#use),
-            ("effect", &now.effect),
-            ("schema", &now.schema),
-        ] {
-            form.extend(value.as_deref().map(|value| (field, value)));
-        }
-        let mut request = self.request(Method::POST, "/v3/admin/cs/config").form(&form);
-        if let Some(md5) = md5 {
-            request = request.header("casMd5", md5);
-        }
-        self.send::<Value>(request).await.map(drop)
-    }
 }
 
 /// The parameters of v3 for the names of a configuration.
 pub(crate) fn parameters(name: &Name) -> [(&'static str, &str); 3] {
     [
-        ("dataId", &name.data_id),
+        ("dataId", &name.name),
         ("groupName", &name.group),
         ("namespaceId", &name.namespace),
     ]

@@ -55,8 +55,8 @@ impl Change {
 }
 
 /// `config history`. Scripts read its lines, so only a terminal gets a table with headings.
-pub(super) async fn history(call: &Invocation, server: &Server, name: &Name) -> Result<Output, CommandError> {
-    let changes = changes(call, server, name).await?;
+pub(super) async fn history(call: &Invocation, name: &Name) -> Result<Output, CommandError> {
+    let changes = changes(call, name).await?;
     let row = |it: &Change| {
         let texts = [&it.user, &it.ip, &it.note].map(|text| maybe(text.as_ref()));
         [[cell(it.version), cell(exact(it.time)), cell(it.what())], texts].concat()
@@ -87,8 +87,8 @@ pub(super) async fn history(call: &Invocation, server: &Server, name: &Name) -> 
 }
 
 /// All changes of a configuration, the newest first.
-async fn changes(call: &Invocation, server: &Server, name: &Name) -> Result<Vec<Change>, CommandError> {
-    let entries = entries(server, name).await?;
+async fn changes(call: &Invocation, name: &Name) -> Result<Vec<Change>, CommandError> {
+    let entries = entries(&Server::of(call).await?, name).await?;
     // The native API knows no versions of what has only ever had gray releases.
     let versions = match entries.is_empty() || entries.iter().any(|entry| !entry.is_gray()) {
         true => versions(call, name).await?,
@@ -144,24 +144,21 @@ async fn changes(call: &Invocation, server: &Server, name: &Name) -> Result<Vec<
 }
 
 /// `config get`.
-pub(super) async fn get(call: &Invocation, server: &Server, arguments: Get) -> Result<Output, CommandError> {
+pub(super) async fn get(call: &Invocation, arguments: Get) -> Result<Output, CommandError> {
     let name = &arguments.of.name(call).await?;
     if call.json || arguments.version.is_some() {
         let found = lookup::read(call, name, arguments.version).await?;
         return Ok(call.show(&found, |found| Output::Raw(found.content.clone())));
     }
-    let content = match arguments.entry {
-        Some(number) => {
-            lookup::with_hint(call, name, entry(server, name, number).await)
-                .await?
-                .content
-        }
-        None => match server.find(&name.clone().into()).await? {
-            Some(found) => found.content,
-            None => return Err(lookup::missing(call, name).await),
-        },
-    };
-    Ok(Output::Raw(content.unwrap_or_default()))
+    if let Some(number) = arguments.entry {
+        let found = entry(&Server::of(call).await?, name, number).await;
+        let content = lookup::with_hint(call, name, found).await?.content;
+        return Ok(Output::Raw(content.unwrap_or_default()));
+    }
+    match lookup::formal(&call.connection, name).await? {
+        Some(found) => Ok(Output::Raw(found.content)),
+        None => Err(lookup::missing(call, name).await),
+    }
 }
 
 /// `config diff` between two versions, or between a version and a file.
@@ -237,11 +234,11 @@ async fn versions(call: &Invocation, name: &Name) -> Result<Vec<ConfigurationVer
 
 /// The history in the form of Nacos. Only it has the changes of gray releases.
 async fn entries(server: &Server, name: &Name) -> Result<Vec<Entry>, CommandError> {
-    let (name, mut all) = (name.clone().into(), Vec::new());
+    let mut all = Vec::new();
     for no in 1..usize::MAX {
         let request = server
             .request(Method::GET, "/v3/admin/cs/history/list")
-            .query(&parameters(&name));
+            .query(&parameters(name));
         let page: Page<Entry> = server
             .send(request.query(&[("pageNo", no), ("pageSize", ENTRIES)]))
             .await?;
@@ -261,7 +258,7 @@ async fn entry(server: &Server, name: &Name, number: String) -> Result<Entry, Co
     let found = all.iter().find(|entry| entry.id == number).or_else(of_version);
     let request = server
         .request(Method::GET, "/v3/admin/cs/history")
-        .query(&parameters(&name.clone().into()));
+        .query(&parameters(name));
     Ok(server
         .send(request.query(&[("nid", found.map_or(&number, |entry| &entry.id))]))
         .await?)

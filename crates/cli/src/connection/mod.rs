@@ -32,7 +32,7 @@ use rollcall_api_types::endpoint::Data;
 use rollcall_api_types::events::LAST_EVENT_ID;
 use rollcall_api_types::query::to_pairs;
 use rollcall_api_types::review::OVERRIDE_RULE;
-use rollcall_api_types::{Endpoint, EventStream, Limit, Nothing, Page};
+use rollcall_api_types::{Endpoint, EventStream, Limit, Nothing, Page, Zip};
 use rollcall_configs::risk::AllowedRisks;
 use rollcall_outbound::http_client::HttpClient;
 
@@ -53,6 +53,11 @@ const READ_TIMEOUT: Duration = Duration::from_secs(25);
 pub(crate) const RETRY: Retry = Retry {
     patience: Duration::from_secs(10),
     pause: Duration::from_millis(300),
+};
+/// For publications, exports and imports of configurations.
+pub(crate) const LONG_RETRY: Retry = Retry {
+    patience: Duration::from_secs(30),
+    ..RETRY
 };
 /// Number of requests that a command has under way at a time. The store syncs writes that wait together only once.
 pub(crate) const CONCURRENT_REQUESTS: usize = 16;
@@ -80,6 +85,8 @@ pub(crate) struct Connection {
     /// The risks that the command and all its requests take.
     pub allowed: AllowedRisks,
     freshness: Freshness,
+    /// How calls of the native API are repeated.
+    retry: Retry,
 }
 
 impl Connection {
@@ -103,7 +110,16 @@ impl Connection {
             override_reason: None,
             allowed: AllowedRisks::default(),
             freshness: Freshness::Declared,
+            retry: RETRY,
         })
+    }
+
+    /// For a command that waits longer or shorter than [`RETRY`] says.
+    pub(crate) fn retrying(&self, retry: Retry) -> Self {
+        Connection {
+            retry,
+            ..self.clone()
+        }
     }
 
     /// The node that was asked last.
@@ -183,7 +199,7 @@ impl Connection {
     }
 
     async fn send_patiently(&self, request: &impl Fn() -> RequestBuilder) -> Result<Response, Refusal> {
-        let sent = Box::pin(RETRY.run(async || self.send(request()).await)).await;
+        let sent = Box::pin(self.retry.run(async || self.send(request()).await)).await;
         sent.map_err(|refusal| endpoints::explained(&self.nodes, refusal))
     }
 
@@ -195,6 +211,15 @@ impl Connection {
     ) -> Result<ValueOf<E::Response>, Refusal> {
         let response = self.send_native(|| endpoints::request::<E>(&self.nodes, query, body));
         endpoints::decode::<E::Response>(&self.nodes, response.await?).await
+    }
+
+    /// Begins the download of a file that may not fit into memory. Returns as soon as the head of the response is here.
+    pub(crate) async fn download<E>(&self, query: &E::Query) -> Result<Response, Refusal>
+    where
+        E: Endpoint<Body = Nothing, Response = Zip>,
+    {
+        self.send_native(|| endpoints::request::<E>(&self.nodes, query, &()))
+            .await
     }
 
     /// The first `limit` items of a list, from as many pages as that takes. `next` says whether there are more.

@@ -82,7 +82,7 @@ pub(crate) async fn run(call: &Invocation, action: Migrate) -> Result<Outcome, C
         } => {
             let source = nacos.source(overwrite);
             let former = Former::connect(&source, tls).await?;
-            let here = Server::new(call.connection.clone(), &call.context_path().await?);
+            let here = Server::of(call).await?;
             Ok(Box::pin(import::run(&here, &former, source.options(), for_bridge)).await?)
         }
     }

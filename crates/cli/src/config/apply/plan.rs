@@ -18,7 +18,7 @@ use super::survey::{Target, Targets};
 use super::together;
 use crate::config::change_set::Route;
 use crate::config::folder_names::chosen;
-use crate::config::publish::kind_to_check_after;
+use crate::config::publish::kind_to_check;
 use crate::config::reference_check::wrong_reference;
 use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
@@ -158,7 +158,7 @@ fn check(Item { name, target, .. }: &Item, allowed: AllowedRisks) -> Result<(), 
     if present.is_some_and(|present| present.attributes.encrypted) {
         return Err(Fault::new(path, Cause::Encrypted));
     }
-    let kind = kind_to_check_after(name, present);
+    let kind = kind_to_check(name, present);
     let fault = check_syntax(path, &kind, content).err();
     fault
         .and_then(|fault| unless_allowed(fault, allowed))

@@ -11,7 +11,7 @@ use rollcall_platform::files::saved_file;
 use rollcall_transfer::import::protocol::{ImportKind, Options, Policy};
 
 use crate::config::import::ImportError;
-use crate::config::server::RETRY;
+use crate::connection::LONG_RETRY;
 
 /// Where to take configurations from, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl Former {
             }),
             None => None,
         };
-        let admin = AdminClient::new(&source.url, login, tls)?.with_patience(RETRY.patience);
+        let admin = AdminClient::new(&source.url, login, tls)?.with_patience(LONG_RETRY.patience);
         admin.token().await?;
         let unusable = |cause: String| NacosError {
             url: admin.url().into(),
