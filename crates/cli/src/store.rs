@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use reqwest::{Method, Response};
-use rollcall_api_types::administration::ListNodes;
+use rollcall_api_types::administration::{ListNodes, RemoveStoreMember, StoreMemberId};
 use rollcall_api_types::naming::ProblemKind;
 use rollcall_api_types::{MissingReason, Paging};
 use rollcall_outbound::RequestError;
@@ -16,6 +16,7 @@ use tokio::time::timeout;
 
 use crate::cluster::problem_words::{finding, sentence};
 use crate::common_flags::json;
+use crate::connection::Refusal;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::{Output, note};
@@ -66,10 +67,12 @@ enum StoreAction {
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation, arguments: Store) -> Result<Outcome, CommandError> {
     if let Some(StoreAction::Remove { id }) = arguments.action {
-        ask(call, Method::DELETE, &[("id", &id)]).await?;
+        call.connection
+            .call::<RemoveStoreMember>(&StoreMemberId { id }, &())
+            .await?;
         return Ok(Outcome::silent());
     }
-    let answer = ask(call, Method::GET, &[]).await?;
+    let answer = ask(call).await?;
     let body = answer.bytes().await.map_err(RequestError::Http)?;
     let mut whole: Value = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
     let mut status = Status::deserialize(&whole).map_err(RequestError::NotANode)?;
@@ -85,7 +88,7 @@ pub(crate) async fn run(call: &Invocation, arguments: Store) -> Result<Outcome, 
 
 /// The first problem that the store of the asked node reports. Later ones often follow from it.
 pub(crate) async fn first_problem(call: &Invocation) -> Option<String> {
-    let body = ask(call, Method::GET, &[]).await.ok()?.bytes().await.ok()?;
+    let body = ask(call).await.ok()?.bytes().await.ok()?;
     let status: Status = serde_json::from_slice(&body).ok()?;
     status.problems.into_iter().next()
 }
@@ -132,9 +135,10 @@ async fn further_problems(call: &Invocation, status: &Status) -> Vec<String> {
     further
 }
 
-async fn ask(call: &Invocation, method: Method, params: &[(&str, &str)]) -> Result<Response, CommandError> {
-    let request = call.connection.request(method, "/rollcall/store").query(params);
-    Ok(call.connection.send(request).await?)
+/// `--json` prints the response of the older path, which has more fields than that of the native API.
+async fn ask(call: &Invocation) -> Result<Response, Refusal> {
+    let request = call.connection.request(Method::GET, "/rollcall/store");
+    call.connection.send(request).await
 }
 
 fn status_lines(status: &Status) -> String {
