@@ -78,6 +78,10 @@ def configurations(call):
     restored = call("RestoreConfiguration", {"baseVersion": second, "version": first})["version"]
     call("PromoteGrayRelease", {"baseVersion": restored, "grayVersion": publish_gray()})
     publish_gray()
+    call("UndoLastChange")
+    call("GetHistoryEntry", entry=call("ListHistoryEntries")["items"][0]["entry"])
+    call("DeclareConfigurationsComplete")
+    publish_gray()
     call("ImportConfigurations", b"a: 1")
     call("CheckConfiguration", {"content": "a: [", "type": "yaml"})
     call("PreviewTakeOver", {"content": "a: 1", "source": "a: 2", "type": "yaml", "keys": ["a"]})

@@ -127,6 +127,8 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     let promote = json!({"baseVersion": base, "grayVersion": gray});
     write("POST configuration/gray/promote?name=c&tag=t", promote, 200).await?;
     write("DELETE configuration?name=c&baseVersion=0", Value::Null, 409).await?;
+    let undone = write("POST configuration/undo?name=c", Value::Null, 200).await?;
+    assert_eq!(undone, json!({"effect": null}));
     write("POST rollout?name=c", content(base), 403).await?;
     write("PUT rollout?name=c", json!({"id": "1", "action": "abort"}), 403).await?;
     let set = json!({"items": [{"name": "c", "content": "x", "baseVersion": base}]});

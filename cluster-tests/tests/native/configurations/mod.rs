@@ -1,6 +1,7 @@
 //! Configurations through the native API, with three nodes.
 
 mod compare;
+mod history;
 mod invalid_contents;
 mod keys;
 mod listeners;

@@ -3,6 +3,7 @@
 use std::io::{Cursor, Write};
 
 use anyhow::{Context, Result};
+use cluster_tests::Cluster;
 use reqwest::Method;
 use serde_json::{Value, json};
 use zip::ZipWriter;
@@ -239,4 +240,17 @@ async fn an_export_carries_tags_in_a_scalar_field_as_nacos_skips_it() -> Result<
     let metadata = std::io::read_to_string(archive.by_name(".metadata.yml")?)?;
     assert!(metadata.contains("\n  configTags: \"pay"), "{metadata}");
     Ok(())
+}
+
+#[tokio::test]
+async fn clients_hear_of_missing_configurations_once_all_are_declared_to_be_here() -> Result<()> {
+    let cluster = Cluster::builder(1).flag("--awaits-import", "true").start().await;
+    cluster.all_vote().await;
+    let (http, api) = (cluster.node(0).http(), Api::of(cluster.node(0)));
+    let read = "GET /nacos/v1/cs/configs?group=G&dataId=nowhere";
+    http.call(read).await?.with_status(503)?;
+    api.call(Method::POST, "configurations/complete", None)
+        .await?
+        .with_status(204)?;
+    http.call(read).await?.with_status(404).map(drop)
 }

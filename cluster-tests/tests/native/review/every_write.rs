@@ -281,6 +281,7 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
             "PUT configuration/gray" => {
                 with("name=c.yaml&tag=t").json(&json!({"content": "a: 4", "baseVersion": "0"}))
             }
+            "POST configuration/undo" => with("name=lone"),
             "DELETE configuration/gray" => with(&format!("name=lone&baseVersion={lone}")),
             "POST configuration/gray/promote" => {
                 with("name=lone").json(&json!({"grayVersion": lone, "baseVersion": "0"}))
@@ -365,7 +366,7 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
     let changes = admin.all("audit?verdict=done").await?;
     for (results, at_least) in [
         (nacos_routes(node, &planted).await?, 41),
-        (native_routes(&writer, &planted).await?, 15),
+        (native_routes(&writer, &planted).await?, 16),
         (request_types(node).await?, 2),
     ] {
         assert!(

@@ -5,13 +5,14 @@ use rollcall_api::http::app::HttpApp;
 use rollcall_api_types::configurations::{
     AppliedFolders, Baseline, ChangedKeys, CheckConfiguration, CheckResult, CloneConfigurations,
     CompareConfigurations, Comparison, Configuration, ConfigurationFilters, ConfigurationVersion,
-    ConfigurationsPage, ExportConfigurations, GetAppliedFolders, GetBaseline, GetConfiguration,
-    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, KeyVersion,
-    ListBaselines, ListConfigurationListeners, ListConfigurationVersions, ListConfigurations,
+    ConfigurationsPage, DeclareConfigurationsComplete, ExportConfigurations, GetAppliedFolders, GetBaseline,
+    GetConfiguration, GetConfigurationFilters, GetGrayRelease, GetHistoryEntry, GrayReleaseWithContent,
+    HistoryEntry, HistoryEntryWithContent, ImportConfigurations, KeyVersion, ListBaselines,
+    ListConfigurationListeners, ListConfigurationVersions, ListConfigurations, ListHistoryEntries,
     ListKeyVersions, ListenersPage, MergeResult, NamedBaseline, PreviewChangedKeys, PreviewMerge,
     PreviewTakeOver, PromoteGrayRelease, PublishConfiguration, PublishGrayRelease, Published,
-    RemoveConfiguration, RestoreConfiguration, SetBaselines, TakeOverResult, TransferReport,
-    UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
+    RemoveConfiguration, RestoreConfiguration, SetBaselines, TakeOverResult, TransferReport, UndoLastChange,
+    UndoneLastChange, UnpackConfigurations, UnpackedFile, WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, ErrorDetail, Page};
 use rollcall_app::configs::Refusal;
@@ -32,7 +33,7 @@ use crate::row::{Row, configuration, row};
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
-    use Verb::{Read, Remove, Write};
+    use Verb::{Operate, Read, Remove, Write};
     vec![
         row::<ListConfigurations, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
         row::<GetConfigurationFilters, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), filters),
@@ -40,9 +41,12 @@ pub(super) fn rows() -> Vec<Row> {
         row::<PublishConfiguration, _>(Write, configuration, publish).with_texts(),
         row::<RemoveConfiguration, _>(Remove, |q| configuration(&q.name), remove),
         row::<ListConfigurationVersions, _>(Read, |q| configuration(&q.name), versions),
+        row::<ListHistoryEntries, _>(Read, |q| configuration(&q.name), entries),
+        row::<GetHistoryEntry, _>(Read, |q| configuration(&q.name), entry),
         row::<ListKeyVersions, _>(Read, |q| configuration(&q.name), key_history),
         row::<PreviewChangedKeys, _>(Read, configuration, changed_keys).with_texts(),
         row::<RestoreConfiguration, _>(Write, configuration, restore),
+        row::<UndoLastChange, _>(Write, configuration, undo),
         row::<ListConfigurationListeners, _>(Read, |q| configuration(&q.name), listeners),
         row::<CheckConfiguration, _>(Read, configuration, check).with_texts(),
         row::<PreviewTakeOver, _>(Read, configuration, preview_take_over).with_texts(),
@@ -58,6 +62,7 @@ pub(super) fn rows() -> Vec<Row> {
             |q| Subject::Configurations(Some(&q.target.namespace)),
             import,
         ),
+        row::<DeclareConfigurationsComplete, _>(Operate, |_| Subject::Cluster, complete),
         row::<UnpackConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), unpack),
         row::<CloneConfigurations, _>(
             Write,
@@ -129,6 +134,16 @@ async fn versions(
         .await?)
 }
 
+async fn entries(request: Request<ListHistoryEntries>) -> Result<Page<HistoryEntry>, Failure> {
+    let history = &request.app.configurations().history;
+    Ok(history.entry_page(&request.query).await?)
+}
+
+async fn entry(request: Request<GetHistoryEntry>) -> Result<HistoryEntryWithContent, Failure> {
+    let history = &request.app.configurations().history;
+    Ok(history.entry_detail(&request.query).await?)
+}
+
 async fn key_history(request: Request<ListKeyVersions>) -> Result<Page<KeyVersion>, Failure> {
     let app = request.app.application();
     Ok(app
@@ -146,6 +161,12 @@ async fn restore(request: Request<RestoreConfiguration>) -> Result<Published, Fa
     request.notes.parameter("version", request.body.version);
     Ok(editor(&request.app, &request.sender)
         .restore(&request.query, request.body)
+        .await?)
+}
+
+async fn undo(request: Request<UndoLastChange>) -> Result<UndoneLastChange, Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .undo_last(&request.query)
         .await?)
 }
 
@@ -222,6 +243,10 @@ async fn import(request: Request<ImportConfigurations>) -> Result<TransferReport
     let note = |changed| request.notes.changed(changed);
     let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
     Ok(transfer.import(request.body).await?)
+}
+
+async fn complete(request: Request<DeclareConfigurationsComplete>) -> Result<(), Failure> {
+    Ok(request.app.configurations().copies.declare_complete().await?)
 }
 
 async fn unpack(request: Request<UnpackConfigurations>) -> Result<UnpackedFile, Failure> {

@@ -4,6 +4,7 @@ mod baselines;
 mod compare;
 mod configuration;
 mod findings;
+mod history;
 mod keys;
 mod list;
 mod listeners;
@@ -24,6 +25,9 @@ pub use self::configuration::{
     GrayRelease, GrayReleaseQuery, GrayReleaseWithContent, Revision, VersionChange, VersionsQuery,
 };
 pub use self::findings::{ContentFinding, ContentWarning, CutOffListeners, PlaceFault, SyntaxToken};
+pub use self::history::{
+    HistoryEntry, HistoryEntryQuery, HistoryEntryWithContent, UndoEffect, UndoneLastChange,
+};
 pub use self::keys::{
     ChangedKey, ChangedKeys, ChangedKeysBody, KeyChangeCause, KeyHistoryQuery, KeyObstacle, KeyVersion,
     OverriddenKey,
@@ -63,6 +67,12 @@ crate::endpoints! {
     RemoveConfiguration: DELETE "configuration" (RemoveQuery, Nothing) -> Nothing;
     /// Lists the versions of a configuration, the newest first, also of a removed one.
     ListConfigurationVersions: GET "configuration/versions" (VersionsQuery, Nothing) -> Json<Page<ConfigurationVersion>>;
+    /// Lists the entries of the history of a configuration, the newest first.
+    ///
+    /// Unlike the versions, they include the changes of gray releases.
+    ListHistoryEntries: GET "configuration/entries" (VersionsQuery, Nothing) -> Json<Page<HistoryEntry>>;
+    /// Reads an entry of the history with its content.
+    GetHistoryEntry: GET "configuration/entry" (HistoryEntryQuery, Nothing) -> Json<HistoryEntryWithContent>;
     /// Lists the kept versions that have changed a key, the newest first.
     ListKeyVersions: GET "configuration/key-history" (KeyHistoryQuery, Nothing) -> Json<Page<KeyVersion>>;
     /// Says which keys an edit changes. Changes nothing.
@@ -73,6 +83,11 @@ crate::endpoints! {
     ///
     /// This rolls back a change, or brings back a removed configuration. It never removes one.
     RestoreConfiguration: POST "configuration/restore" (Name, Json<RestoreBody>) -> Json<Published>;
+    /// Takes back the last change of a configuration or of one of its gray releases, even an undo.
+    ///
+    /// It needs no base version, so do not repeat it after a failure: a second call takes back the first. 404 if the history lacks
+    /// the last change.
+    UndoLastChange: POST "configuration/undo" (Name, Nothing) -> Json<UndoneLastChange>;
     /// Lists the clients that listen to a configuration, at all members, and whether each has fetched it.
     ListConfigurationListeners: GET "configuration/listeners" (ListenersQuery, Nothing) -> Json<ListenersPage>;
     /// Checks the syntax of a content. Changes nothing.
@@ -101,6 +116,10 @@ crate::endpoints! {
     ExportConfigurations: GET "configurations/export" (ExportQuery, Nothing) -> Zip;
     /// Imports a zip file into a namespace.
     ImportConfigurations: POST "configurations/import" (Conditional<ImportQuery>, Zip) -> Json<TransferReport>;
+    /// Says that all configurations of a former server are here, or that there are none.
+    ///
+    /// From then on, clients hear that the others do not exist.
+    DeclareConfigurationsComplete: POST "configurations/complete" (NoQuery, Nothing) -> Nothing;
     /// Returns the configurations in a zip file, so that they can be proposed. Changes nothing.
     ///
     /// At most 100, whose contents together have at most `message_limit` bytes.

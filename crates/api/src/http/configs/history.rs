@@ -223,12 +223,8 @@ async fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
 /// 404 when there is no history, 500 when somebody else has changed the text meanwhile.
 async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
-    if !app
-        .configurations()
-        .writes
-        .undo(&key, author(params), app.exec())
-        .await?
-    {
+    let undone = app.configurations().writes.undo(&key, author(params), app.exec());
+    if undone.await?.is_none() {
         let text = format!("{key} has no history of its last change, so nothing can be undone");
         return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
     }

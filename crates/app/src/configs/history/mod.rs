@@ -4,8 +4,10 @@
 //! |---|---|
 //! | this file | its entries |
 //! | `versions.rs`, `key_history.rs` | native API: a configuration with its note; its versions; the versions of one key |
+//! | `entries.rs` | native API: the entries, also those of gray releases |
 //! | `eviction.rs` | the task that limits its size |
 
+mod entries;
 pub(crate) mod eviction;
 mod key_history;
 mod versions;

@@ -271,7 +271,7 @@ fn note(rows: &dyn ReadRows, version: u64) -> Result<Option<String>, RowsError> 
     Ok(change.and_then(|change| change.note).map(String::from))
 }
 
-fn as_text(key: &ConfigurationKey, text: &[u8]) -> Result<String, StoreError> {
+pub(super) fn as_text(key: &ConfigurationKey, text: &[u8]) -> Result<String, StoreError> {
     String::from_utf8(text.to_vec())
         .map_err(|_| StoreError::Unreadable(format!("the content of {key} is not UTF-8")))
 }

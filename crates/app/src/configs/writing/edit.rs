@@ -1,7 +1,8 @@
 //! Changes a configuration only if it still has the version that its author has seen, and keeps a note in the history.
 
 use rollcall_api_types::configurations::{
-    GrayBody, GrayReleaseQuery, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody, WithdrawQuery,
+    GrayBody, GrayReleaseQuery, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody,
+    UndoneLastChange, WithdrawQuery,
 };
 use rollcall_api_types::{ApiError, ErrorDetail, ItemKind, Name, U64};
 use rollcall_configs::draft::{self, Draft, is_encrypted, store_key, table_key};
@@ -118,6 +119,22 @@ impl Editor<'_> {
             checked => checked?,
         };
         self.write_draft(&key, draft, &bases, note).await
+    }
+
+    /// Takes back the last change, whatever version that has made.
+    ///
+    /// # Errors
+    /// Also when the history lacks that change.
+    pub async fn undo_last(self, name: &Name) -> Result<UndoneLastChange, RequestError> {
+        let (key, writes) = (key_of(name)?, &self.configurations.writes);
+        let Some(effect) = writes.undo(&key, author_of(self.sender), self.exec).await? else {
+            let name = configuration_name(&key);
+            let message = format!("{name} has no history of its last change, so nothing can be undone");
+            return Err(ApiError::not_found(message).into());
+        };
+        Ok(UndoneLastChange {
+            effect: self.sender.scope.shows(&key).then_some(effect),
+        })
     }
 
     /// Removes a configuration with its gray releases.

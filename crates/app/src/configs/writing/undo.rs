@@ -1,5 +1,6 @@
 //! Takes changes back: the last one of a configuration, or each file of a set.
 
+use rollcall_api_types::configurations::UndoEffect;
 use rollcall_configs::draft::{Draft, table_key};
 use rollcall_configs::refusal::Refusal;
 use rollcall_configs::table::Releases;
@@ -22,7 +23,7 @@ const PAGE: usize = 100;
 
 impl Writes {
     /// Publishes the text that the configuration had before its last change. Removes a configuration that was created by
-    /// its last change, and brings back one that was removed. The same holds for a gray release. Returns false when the
+    /// its last change, and brings back one that was removed. The same holds for a gray release. Returns `None` when the
     /// history lacks that change.
     ///
     /// # Errors
@@ -32,7 +33,7 @@ impl Writes {
         key: &ConfigurationKey,
         mut author: Writer,
         exec: &Executor,
-    ) -> Result<bool, Refusal> {
+    ) -> Result<Option<UndoEffect>, Refusal> {
         self.upstream.check_none("an undo")?;
         author.standing.reverts = true;
         let releases = self.table.releases(key);
@@ -41,7 +42,7 @@ impl Writes {
             .await?
             .filter(|last| !is_copy(last))
         else {
-            return Ok(false);
+            return Ok(None);
         };
         if last.which == ReleaseKey::Beta && last.what != ChangeKind::Created {
             let (stored_key, id) = (last.key.clone(), last.release.id);
@@ -58,7 +59,7 @@ impl Writes {
         let edit = self.reverting(&last, present, None, &author, exec).await?;
         match self.submit(vec![edit], Grouping::Set, &author, exec).await? {
             Outcome::Refused | Outcome::Missing => Err(Refusal::Conflict),
-            _ => Ok(true),
+            _ => Ok(Some(effect_of(&last, &releases))),
         }
     }
 
@@ -151,5 +152,16 @@ impl Writes {
         }
         // The history may have dropped the formal part of a promotion or a removal. The gray release alone would not undo it.
         Ok(ended_gray.filter(|_| is_write_whole))
+    }
+}
+
+/// What it does to take back this change, given the releases after it.
+fn effect_of(change: &Entry, after: &Releases) -> UndoEffect {
+    match after.formal() {
+        _ if change.which != ReleaseKey::Formal => UndoEffect::FormerGrayRelease,
+        _ if change.what == ChangeKind::Created => UndoEffect::Removed,
+        None => UndoEffect::BroughtBack,
+        Some(present) if present.md5 == change.release.md5 => UndoEffect::FormerAttributes,
+        Some(_) => UndoEffect::FormerContent,
     }
 }
