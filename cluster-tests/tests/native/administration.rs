@@ -359,3 +359,28 @@ async fn de_22_a_namespace_inherits_nothing_of_a_removed_one_unless_its_creator_
         .await?;
     run("namespaces add granted").await?.ok().map(drop)
 }
+
+#[tokio::test]
+async fn a_user_is_created_and_changed_with_the_hash_of_a_password() -> Result<()> {
+    // A Nacos server has made it of `pw-reader`.
+    let hash = "$2a$10$JxxvMqG6L42H/tl7J7ttgONhkJjXCUcPJheh71GJDjQK32.ck9GDq";
+    let node = with_logins().await.node(0);
+    let (api, names) = (Api::of(node), [unique("created"), unique("changed")]);
+    let [created, changed] = names.each_ref().map(|name| format!("user?name={name}"));
+    for wrong in [
+        json!({"passwordHash": "pw-reader"}),
+        json!({"passwordHash": hash, "password": "other"}),
+    ] {
+        let error = api
+            .refused(Method::POST, &created, Some(wrong), 400, "invalid")
+            .await?;
+        assert_eq!(error["field"], "passwordHash");
+    }
+    api.post(&created, json!({"passwordHash": hash})).await?;
+    api.post(&changed, json!({})).await?;
+    api.put(&changed, json!({"passwordHash": hash})).await?;
+    for name in &names {
+        node.http().log_in(name, "pw-reader").await?.with_status(200)?;
+    }
+    Ok(())
+}

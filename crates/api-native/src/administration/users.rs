@@ -17,6 +17,7 @@ use rollcall_consensus::parts::users::Key;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_node::rights::Access;
 use rollcall_node::{Subject, Verb};
+use rollcall_users::validation;
 use rollcall_users::warning::Warning;
 use smol_str::SmolStr;
 
@@ -41,10 +42,12 @@ pub(super) fn rows() -> Vec<Row> {
     rows.map(Row::in_every_state).into()
 }
 
-async fn hash(app: &HttpApp, password: Option<&str>) -> Result<Option<Secret>, Failure> {
-    match password {
-        Some(password) => Ok(Some(app.users().hash(password).await?)),
-        None => Ok(None),
+/// The hash for one of the fields `password` and `passwordHash`.
+async fn hash(app: &HttpApp, password: Option<&str>, hash: Option<&str>) -> Result<Option<Secret>, Failure> {
+    match (password, hash) {
+        (Some(_), Some(_)) => Err(ApiError::invalid("passwordHash", "send either this or password").into()),
+        (Some(password), None) => Ok(Some(app.users().hash(password).await?)),
+        (None, hash) => Ok(hash.map(validation::hash).transpose()?),
     }
 }
 
@@ -79,7 +82,7 @@ async fn create(request: Request<CreateUser>) -> Result<Warnings, Failure> {
         notes,
         ..
     } = request;
-    let hash = hash(&app, body.password.as_deref()).await?;
+    let hash = hash(&app, body.password.as_deref(), body.password_hash.as_deref()).await?;
     let roles = body.roles.iter().map(SmolStr::new).collect();
     Ok(warned(
         &notes,
@@ -117,7 +120,7 @@ async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
         notes,
         ..
     } = request;
-    let hash = hash(&app, body.password.as_deref()).await?;
+    let hash = hash(&app, body.password.as_deref(), body.password_hash.as_deref()).await?;
     if hash.is_some() {
         notes.parameter("password", "(hidden)");
     }
@@ -128,7 +131,7 @@ async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
         roles: body.roles,
     };
     if change.is_empty() {
-        let text = "send one of password, roles, locked and revokeTokens";
+        let text = "send one of password, passwordHash, roles, locked and revokeTokens";
         return Err(ApiError::new(ErrorCode::Invalid, text).into());
     }
     let held = unchanged(&app, &query).await?;

@@ -56,6 +56,9 @@ pub struct NewUser {
     /// 1 to 72 bytes. Without it, the user needs a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
+    /// A bcrypt hash with a cost from 4 to 13, in place of `password`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_hash: Option<String>,
     /// The roles: `ROLE_ADMIN`, `ROLE_OPERATOR`, `ROLE_VIEWER`, `ROLE_AUDITOR`, or names of your own.
     #[serde(default)]
     pub roles: Vec<String>,
@@ -69,6 +72,9 @@ pub struct UserChange {
     /// A new password.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
+    /// A bcrypt hash with a cost from 4 to 13, in place of `password`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_hash: Option<String>,
     /// All roles of the user from now on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Vec<String>>,
