@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 use cluster_tests::model::unique;
 use cluster_tests::users::TOKEN_FILE;
+use serde_json::json;
 
 use super::shell::Shell;
 use crate::api::{OPEN, with_logins};
@@ -174,4 +175,43 @@ async fn history_and_audit_log_name_the_same_author() -> Result<()> {
     shell
         .fails("rollcall switches set pushEnabeld false", 1, "pushEnabeld")
         .await
+}
+
+#[tokio::test]
+async fn simultaneous_publications_without_an_md5_all_succeed() -> Result<()> {
+    let cluster = OPEN.get().await;
+    cluster.all_vote().await;
+    let (shell, _) = Shell::in_own_namespace(cluster.node(0)).await?;
+    let put = "echo $n | rollcall config put a - --note $n || echo failed";
+    let said = shell
+        .ok(&format!("for n in 1 2 3 4 5 6; do ({put}) & done; wait"))
+        .await?;
+    ensure!(said.is_empty(), "{said}");
+    let history = shell.json("rollcall config history a").await?;
+    ensure!(history.as_array().map(Vec::len) == Some(6), "{history}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn clear_text_for_an_encrypted_configuration_keeps_its_attributes() -> Result<()> {
+    let cluster = OPEN.get().await;
+    cluster.all_vote().await;
+    let (shell, _) = Shell::in_own_namespace(cluster.node(0)).await?;
+    let put = "rollcall config put cipher-a - --allow clear-text";
+    shell
+        .ok(&format!(
+            "echo 1 | {put} --type json --description prices --tags eu"
+        ))
+        .await?;
+    shell
+        .ok("rollcall config put cipher-a --application billing")
+        .await?;
+    shell
+        .fails(&format!("echo 2 | {put} --note why"), 1, "Remove --note")
+        .await?;
+    shell.ok(&format!("echo 2 | {put}")).await?;
+    let found = shell.json("rollcall config get cipher-a").await?;
+    let fields = ["content", "type", "description", "application", "tags"].map(|field| &found[field]);
+    assert_eq!(json!(fields), json!(["2\n", "json", "prices", "billing", ["eu"]]));
+    Ok(())
 }
