@@ -19,8 +19,8 @@ mod inventory;
 use clap::{Args, Subcommand};
 
 use crate::common_flags::{allow, json};
+use crate::config::import::from_server::{Former, FormerServer};
 use crate::config::server::Server;
-use crate::config::take_over::{Former, FormerServer};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 
@@ -82,7 +82,7 @@ pub(crate) async fn run(call: &Invocation, action: Migrate) -> Result<Outcome, C
         } => {
             let source = nacos.source(overwrite);
             let former = Former::connect(&source, tls).await?;
-            let here = Server::new(call.connection.clone(), &call.context_path().await?);
+            let here = Server::of(call).await?;
             Ok(Box::pin(import::run(&here, &former, source.options(), for_bridge)).await?)
         }
     }
