@@ -13,7 +13,7 @@ use crate::cluster::Cluster;
 use crate::node::Node;
 
 /// Longest time until a program starts and answers a command, on a busy machine.
-pub const ANSWER_WITHIN: Duration = Duration::from_secs(120);
+pub const ANSWER_WITHIN: Duration = Duration::from_mins(2);
 
 /// Returns the command line of a client, after building or installing it.
 pub fn command_of(name: &str) -> Result<Vec<String>> {

@@ -283,7 +283,7 @@ impl Http {
     /// # Panics
     /// The store takes no write within a minute.
     pub async fn eventually_publish(&self, group: &str, data_id: &str, text: &str) {
-        const PATIENCE: Duration = Duration::from_secs(60);
+        const PATIENCE: Duration = Duration::from_mins(1);
         eventually("the store takes a text", PATIENCE, || async {
             let request = self.publication(group, data_id, text).timeout(PATIENCE);
             let reply = self.send(request).await?;

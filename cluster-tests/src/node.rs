@@ -168,11 +168,7 @@ impl Node {
     /// The process already runs, or cannot be started.
     pub fn start(&self) {
         let mut process = self.process.lock();
-        assert!(
-            matches!(*process, Process::Down),
-            "{} runs already",
-            self.address()
-        );
+        std::assert_matches!(*process, Process::Down, "{} runs already", self.address());
         match self.spawn() {
             Ok(child) => *process = Process::Up(child),
             Err(error) => panic!("cannot start {}: {error:#}", self.address()),
@@ -325,11 +321,7 @@ impl Node {
             .and_then(|id| i32::try_from(id).ok())
             .and_then(Pid::from_raw);
         let sent = pid.map(|pid| kill_process(pid, signal));
-        assert!(
-            matches!(sent, Some(Ok(()))),
-            "cannot signal {}: {sent:?}",
-            self.address()
-        );
+        std::assert_matches!(sent, Some(Ok(())), "cannot signal {}: {sent:?}", self.address());
     }
 
     /// Resident memory of the process in bytes.

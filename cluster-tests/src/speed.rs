@@ -15,7 +15,7 @@ pub const JUDGE_SPEED: &str = "CLUSTER_TESTS_JUDGE_SPEED";
 pub const SOON: Duration = Duration::from_secs(10);
 
 /// Time after which a test hangs, on any machine.
-const HANG: Duration = Duration::from_secs(60);
+const HANG: Duration = Duration::from_mins(1);
 
 /// False when a slow machine must fail no test.
 pub fn is_judged() -> bool {

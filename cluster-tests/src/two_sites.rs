@@ -35,7 +35,7 @@ pub const DNS_PORT: &str = "8600";
 const N_NODES: usize = 3;
 const ROUND_TRIP: Duration = Duration::from_millis(100);
 /// A new cluster sends no current lists for 55 s.
-const STATE_TIMEOUT: Duration = Duration::from_secs(120);
+const STATE_TIMEOUT: Duration = Duration::from_mins(2);
 /// Each report asks all members, so a quicker pace would show in measurements.
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 

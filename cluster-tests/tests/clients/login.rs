@@ -20,7 +20,7 @@ const REGISTERED: &str = "10.9.0.1:8080";
 /// The instances of the operator have this IP address, and its texts begin with it.
 const SECRET: &str = "10.9.0.2";
 /// Longest time until a client hears of a change, on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 /// Pause between two rounds of commands.
 const PAUSE: Duration = Duration::from_millis(250);
 

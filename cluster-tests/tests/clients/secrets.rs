@@ -37,7 +37,7 @@ const IDLE: Duration = Duration::from_secs(12);
 /// fastest timer, that of 5 s in Python over gRPC.
 const IDLE_LISTENS: u64 = 4;
 /// Longest time until a client has reconnected, or has heard of a change.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 /// Pause between two questions to a program.
 const PAUSE: Duration = Duration::from_millis(100);
 

@@ -58,7 +58,7 @@ async fn members_that_hold_the_same_agree_and_a_dead_one_is_named() -> Result<()
     let nodes: Vec<&Node> = cluster.nodes().iter().collect();
     let (code, text) = verify(&nodes, "20").await?;
     ensure!(code == 0 && text.ends_with("all nodes agree\n"), "{code}: {text}");
-    let found = eventually("all members answer", Duration::from_secs(60), || async {
+    let found = eventually("all members answer", Duration::from_mins(1), || async {
         let (found, _) = agreement(cluster.node(2)).await?;
         ensure!(found["verdict"] != "unknown", "{found}");
         Ok(found)
@@ -77,7 +77,7 @@ async fn members_that_hold_the_same_agree_and_a_dead_one_is_named() -> Result<()
     cluster.node(2).kill();
     eventually(
         "the others agree without the dead one",
-        Duration::from_secs(60),
+        Duration::from_mins(1),
         || async {
             let (code, text) = verify(&nodes, "5").await?;
             let dead = format!("{}: ", cluster.node(2).address());
@@ -162,7 +162,7 @@ async fn nodes_that_hold_something_else_differ_by_service() -> Result<()> {
     let params = [("ip", "10.13.0.4"), ("port", "80"), ("ephemeral", "false")];
     let params = params.map(|(key, value)| (key.to_owned(), value.to_owned()));
     let params = joined(&stored, params.to_vec());
-    eventually("the store takes a write", Duration::from_secs(60), || async {
+    eventually("the store takes a write", Duration::from_mins(1), || async {
         let http = one.node(0).http();
         http.query(Method::POST, "/nacos/v1/ns/instance", &params)
             .await?

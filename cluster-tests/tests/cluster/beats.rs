@@ -42,7 +42,7 @@ async fn decline(http: Http, service: Service, address: String, last_beat: Clock
             }
         }
         ensure!(
-            now < Duration::from_secs(60),
+            now < Duration::from_mins(1),
             "{address} is still listed {now:?} after the last beat"
         );
         sleep(Duration::from_millis(100)).await;

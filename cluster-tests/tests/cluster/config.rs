@@ -258,7 +258,7 @@ async fn a_node_that_serves_gives_way_when_its_address_leads_to_another_process_
 
     *place.lock() = block.place(2).peer();
     let successor = start(2, &own, block.place(2).peer());
-    let status = former.wait_exit(Duration::from_secs(60)).await;
+    let status = former.wait_exit(Duration::from_mins(1)).await;
     ensure!(status.code() == Some(1), "{status:?}");
     let named = format!("answers as {own} at its peer address {relay}");
     ensure!(former.log().contains(&named), "{}", former.log_tail());

@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 static CLUSTER: SharedCluster = SharedCluster::while_used(3);
 
 /// Time in which a new cluster takes its first write, and in which a cluster is whole again after a fault.
-const WHOLE: Duration = Duration::from_secs(60);
+const WHOLE: Duration = Duration::from_mins(1);
 const GROUP: &str = "DEFAULT_GROUP";
 const V1: &str = "/nacos/v1/cs/configs";
 

@@ -14,7 +14,7 @@ use tokio::net::TcpListener;
 static CLUSTER: SharedCluster = SharedCluster::while_used(3);
 
 /// Time in which nodes find out that an instance has become healthy or unhealthy.
-const JUDGED: Duration = Duration::from_secs(60);
+const JUDGED: Duration = Duration::from_mins(1);
 
 /// Registers (`POST`) or deregisters (`DELETE`) a persistent instance.
 async fn send(http: &Http, method: Method, service: &Service, instance: &Instance) -> Result<Reply> {

@@ -13,7 +13,7 @@ use reqwest::Method;
 use serde_json::Value;
 
 /// Time for changes of the members. Nodes read a changed list after some seconds.
-pub(crate) const AGREED: Duration = Duration::from_secs(60);
+pub(crate) const AGREED: Duration = Duration::from_mins(1);
 
 pub(crate) async fn store(node: &Node) -> Result<Value> {
     node.http().get_json("/rollcall/store").await

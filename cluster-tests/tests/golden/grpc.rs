@@ -24,7 +24,7 @@ use crate::placeholders::shortened;
 use crate::pushes::{overtime, without_superseded};
 
 /// Longest wait for an answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 /// Additional time to listen for messages that were not recorded.
 const LINGER: Duration = Duration::from_millis(200);
 

@@ -23,7 +23,7 @@ pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 const NAMES_CLIENT: [&str; 2] = ["X-Forwarded-For", "X-Real-IP"];
 
 /// Longest wait for an answer. Some requests wait for a change for 30 s.
-const LONGEST: Duration = Duration::from_secs(60);
+const LONGEST: Duration = Duration::from_mins(1);
 
 /// Sends recorded requests to our nodes instead of the recorded ones.
 #[derive(Debug)]

@@ -28,7 +28,7 @@ use crate::udp::{self, Ports};
 const SETTLED_WITHIN: Duration = Duration::from_secs(2);
 
 /// Time in cases that cannot be finished, after which a file is given up. Each of its hundreds of cases could wait for a hung node.
-const MOST_UNFINISHED: Duration = Duration::from_secs(120);
+const MOST_UNFINISHED: Duration = Duration::from_mins(2);
 
 /// In this case the recorder listened to A, and B was asked to move. So the whole time must pass.
 const LISTENED_WHOLE: &str = "A after count 2 without acks: both get a reset";

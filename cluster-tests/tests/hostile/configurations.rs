@@ -15,7 +15,7 @@ use zip::ZipArchive;
 
 use crate::MIB;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 const EXPORT: &str = "/nacos/v3/admin/cs/config/export";
 
 async fn publish(http: &Http, data_id: &str, text: &str) -> Result<Reply> {

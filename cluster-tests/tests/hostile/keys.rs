@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::MIB;
 use crate::configurations::zip;
 
-const PATIENCE: Duration = Duration::from_secs(300);
+const PATIENCE: Duration = Duration::from_mins(5);
 
 /// A node with the memory limit of the Helm chart, and a user who may only read.
 async fn start() -> Result<(Cluster, Http)> {

@@ -278,7 +278,7 @@ async fn all_attacks_at_once_hurt_none_of_two_thousand_clients() -> Result<()> {
     honest_clients_notice_nothing(Size {
         n_clients: 1_800,
         n_beating: 200,
-        during: Duration::from_secs(300),
+        during: Duration::from_mins(5),
         memory: 512 * MIB,
     })
     .await

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::MIB;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 const PROPOSAL: &str = "POST proposal?name=c";
 const ROLLOUT: &str = "POST rollout?name=c";
 

@@ -14,7 +14,7 @@ const EVERYTHING: &str = r#"{"digests":[]}"#;
 
 async fn poll(http: &Http, body: &str) -> Result<Reply> {
     let request = http.request(Method::POST, "/rollcall/v1/lists?namespace=public");
-    http.send(request.body(body.to_owned()).timeout(Duration::from_secs(60)))
+    http.send(request.body(body.to_owned()).timeout(Duration::from_mins(1)))
         .await
 }
 

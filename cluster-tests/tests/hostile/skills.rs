@@ -35,7 +35,7 @@ async fn many_zip_bombs_at_once_are_refused_within_the_memory_of_two() -> Result
     attack(node, 160 * MIB, async || {
         try_join_all(bombs.iter().cycle().take(24).map(async |(bomb, limit)| {
             let reply = http
-                .send(upload(&http, "", bomb).timeout(Duration::from_secs(120)))
+                .send(upload(&http, "", bomb).timeout(Duration::from_mins(2)))
                 .await?;
             ensure!(reply.status == 400 && reply.text.contains(limit), "{reply:?}");
             Ok(())

@@ -12,7 +12,7 @@ const WAIT: Duration = Duration::from_secs(6);
 /// Longer than an instance without heartbeats is listed.
 const FLOOD_DURATION: Duration = Duration::from_secs(50);
 /// Longer than a member that was swamped leaves its services to others.
-const AFTERMATH: Duration = Duration::from_secs(60);
+const AFTERMATH: Duration = Duration::from_mins(1);
 const BEAT_INTERVAL: Duration = Duration::from_secs(5);
 const QUERY_INTERVAL: Duration = Duration::from_secs(1);
 

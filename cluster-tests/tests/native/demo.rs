@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::run_cluster::Script;
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 const GROUP: &str = "DEMO";
 const STAGING: &str = "demo-staging";
 const DOCUMENTATION_NETWORKS: [&str; 3] = ["192.0.2.", "198.51.100.", "203.0.113."];

@@ -11,7 +11,7 @@ use cluster_tests::wait::try_eventually;
 use cluster_tests::{binary, reaper};
 use rustix::process::{Pid, Signal, kill_process};
 
-const START_TIMEOUT: Duration = Duration::from_secs(120);
+const START_TIMEOUT: Duration = Duration::from_mins(2);
 const LAST_LINE: &str = "Ctrl-C";
 
 /// The running script. Dropping it ends the script, and waits for that.

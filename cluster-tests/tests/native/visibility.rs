@@ -244,7 +244,7 @@ async fn nothing_that_happens_elsewhere_changes_a_response_to_a_user() -> Result
     is_there(asked, OWN).await;
     let mut stream = of_group
         .request(Method::GET, "stream")
-        .timeout(Duration::from_secs(600))
+        .timeout(Duration::from_mins(10))
         .send()
         .await?
         .error_for_status()?;

@@ -11,7 +11,7 @@ use crate::beside_release;
 use crate::configuration_load::publish_many;
 
 const IDLE: Duration = Duration::from_secs(20);
-const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(120);
+const CHECKPOINT_INTERVAL: Duration = Duration::from_mins(2);
 
 /// The mean CPU time of the nodes that never restart.
 fn cpu_time(cluster: &Cluster) -> Result<Duration> {

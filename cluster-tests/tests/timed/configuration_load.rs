@@ -9,7 +9,7 @@ use cluster_tests::{Client, Cluster, Http, Instance, LatencyProbe, Node, Service
 use futures_util::future::try_join_all;
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 
 async fn publish(http: &Http, data_id: &str, text: &str) -> Result<()> {
     let request = http.publication("g", data_id, text);

@@ -26,7 +26,7 @@ async fn fair_eviction_costs_little() -> Result<()> {
         }
     }
     let http = clusters[0].node(0).http();
-    eventually("the history is full", Duration::from_secs(60), || async {
+    eventually("the history is full", Duration::from_mins(1), || async {
         ensure!(http.metric("rollcall_history_used_ratio").await? > FULL);
         Ok(())
     })

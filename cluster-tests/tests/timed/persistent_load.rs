@@ -13,7 +13,7 @@ use futures_util::future::try_join_all;
 use reqwest::Method;
 use tokio::net::TcpListener;
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 
 /// Registers a persistent instance.
 async fn register(http: &Http, service: &Service, instance: &Instance) -> Result<()> {

@@ -21,9 +21,9 @@ use crate::output::{Output, counted, note, times};
 use crate::password::read_secret;
 
 /// Longest time for a response. The node reads all of Nacos first.
-const RESPONSE: Duration = Duration::from_secs(1_800);
+const RESPONSE: Duration = Duration::from_mins(30);
 /// Longest wait for equal sides after a start.
-const SETTLING_TIMEOUT: Duration = Duration::from_secs(120);
+const SETTLING_TIMEOUT: Duration = Duration::from_mins(2);
 /// Pause between two checks of that.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Items that are printed of each list.

@@ -20,7 +20,7 @@ use crate::transport::host_lookup::{HostLookup, LookupFn};
 use crate::transport::login::{Credentials, Login, trimmed};
 use crate::transport::network::Network;
 
-const MAX_TIME: Duration = Duration::from_secs(24 * 3600);
+const MAX_TIME: Duration = Duration::from_hours(24);
 
 /// The settings of a [`Client`]. [`ClientBuilder::build`] checks them.
 /// The client reads no environment variables of its own.
@@ -31,7 +31,7 @@ const MAX_TIME: Duration = Duration::from_secs(24 * 3600);
 ///
 /// let builder = Client::builder("127.0.0.1:8848").transport(Transport::Http).login("orders", "secret");
 /// let error = builder.namespace("my shop").build().unwrap_err();
-/// assert!(matches!(error, Error::Invalid { item: "namespace", .. }));
+/// std::assert_matches!(error, Error::Invalid { item: "namespace", .. });
 /// assert!(!error.is_retryable());
 /// # Ok(()) }
 /// ```

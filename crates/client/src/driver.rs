@@ -25,7 +25,7 @@ use crate::transport::{Link, LinkSettings};
 /// Most pushes that wait for the driver. Then the transports stop reading.
 const PUSH_QUEUE: usize = 256;
 /// Longest sleep. It keeps far deadlines within the range of `Instant`.
-const MAX_SLEEP: Duration = Duration::from_secs(3600);
+const MAX_SLEEP: Duration = Duration::from_hours(1);
 
 /// The result of a task.
 enum Finished {

@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// Longest time for a response.
 const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Time between two checkpoints while the store changes. An idle store gets none.
-const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(120);
+const CHECKPOINT_INTERVAL: Duration = Duration::from_mins(2);
 /// The same while a member lacks the last one, as after a restart. Doubles up to [`CHECKPOINT_INTERVAL`].
 const CHECKPOINT_BACKOFF: Duration = Duration::from_secs(10);
 

@@ -34,7 +34,7 @@ const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Longest time in which a leader that leaves waits for the next one.
 pub(crate) const HANDOVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// After it has stepped down, a member lets the others campaign first for this time.
-const STEP_DOWN_BACKOFF: Duration = Duration::from_secs(60);
+const STEP_DOWN_BACKOFF: Duration = Duration::from_mins(1);
 /// Number of pre-votes after a start that any voter can veto. So the longest log wins if all members start together. After a restore
 /// of volumes from slightly different moments, it may have the only copy of acknowledged writes.
 const N_VETOES: u8 = 20;

@@ -609,6 +609,6 @@ fn bytes_on_disks_and_between_members_stay_as_they_are() {
 fn an_introduction_without_a_level_or_details_is_read() {
     for level in [0, 2] {
         let bytes = encode(&RpcResponse::Hello(Hello { level, ..hello() })).unwrap();
-        assert!(matches!(decode(&bytes), Ok(RpcResponse::Hello(read)) if read.level == level));
+        std::assert_matches!(decode(&bytes), Ok(RpcResponse::Hello(read)) if read.level == level);
     }
 }

@@ -17,7 +17,7 @@ use crate::raft_types::NodeId;
 /// Time between two checks of which members reach the leader.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Longest time for which a leader goes on when nobody has taken the lead from it. The pause doubles up to this.
-const MAX_HANDOVER_BACKOFF: Duration = Duration::from_secs(60);
+const MAX_HANDOVER_BACKOFF: Duration = Duration::from_mins(1);
 /// Time between two probes of the way to the leader.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// Longest time for the response to a probe.

@@ -24,7 +24,7 @@ pub(crate) const PRESENCE_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// Time after which a member that only answers cannot reach this node. Members introduce themselves at least every 1.8 s.
 const ONE_WAY_TIMEOUT: Duration = Duration::from_secs(4);
 /// Shortest time between two lines of the log about unlisted nodes.
-const WARNING_INTERVAL: Duration = Duration::from_secs(60);
+const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Tells whether a message has come from the node with this advertised address.
 pub type IsSender<'a> = &'a (dyn Fn(&str) -> bool + Sync);

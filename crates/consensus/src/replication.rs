@@ -29,7 +29,7 @@ use crate::state::RaftState;
 /// Longest time for a piece of a snapshot.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest time to take in the last piece of a snapshot.
-const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
+const INSTALL_TIMEOUT: Duration = Duration::from_mins(2);
 /// Size of the pieces of a snapshot, in bytes.
 const PIECE_SIZE: u64 = 256 << 10;
 /// Number of attempts to send a piece, before the whole snapshot is sent again.

@@ -10,7 +10,7 @@ use crate::parts::Part;
 use crate::raft_types::NodeId;
 
 /// Time for which equal digests count. A difference counts until a later comparison finds none.
-const EQUALITY_LIFETIME: Duration = Duration::from_secs(300);
+const EQUALITY_LIFETIME: Duration = Duration::from_mins(5);
 
 /// The last comparison with each member.
 #[derive(Debug, Default)]

@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn the_smallest_hash_has_a_place_too() {
         let service = ServiceKey::new("", "", "x");
-        assert!(matches!(ModuloMapper.order(&service, 3), Order::From(0..3)));
+        std::assert_matches!(ModuloMapper.order(&service, 3), Order::From(0..3));
         assert_eq!((i64::from(i32::MIN) % i64::from(i32::MAX)).unsigned_abs(), 1);
     }
 

@@ -374,14 +374,14 @@ mod tests {
             Err(CodecError::Trailing(1))
         );
         assert_eq!(decode::<Frame>(&[FORMAT, 5, 8]), Err(CodecError::Flags(8)));
-        assert!(matches!(decode::<Frame>(&bytes[..3]), Err(CodecError::Body(_))));
+        std::assert_matches!(decode::<Frame>(&bytes[..3]), Err(CodecError::Body(_)));
     }
 
     #[test]
     fn a_hostile_length_is_refused_before_it_allocates() {
         // Variant 8 (Buckets), origin 0, then a length of 2^62.
         let bytes = [FORMAT, 5, 0, 8, 0, 253, 0, 0, 0, 0, 0, 0, 0, 64];
-        assert!(matches!(decode::<Frame>(&bytes), Err(CodecError::Body(_))));
+        std::assert_matches!(decode::<Frame>(&bytes), Err(CodecError::Body(_)));
     }
 
     #[test]

@@ -184,15 +184,15 @@ mod tests {
         let me = MemberId(1);
         let registry = Registry::new(me, 1, 0, Millis(0));
         let log = Log::new(me, 3, usize::MAX);
-        assert!(matches!(log.after(0, 10), Next::Nothing));
+        std::assert_matches!(log.after(0, 10), Next::Nothing);
         for number in 1..=5 {
             let op = RowOp::ClientGone {
                 client: ClientId::new(me, number),
             };
             log.record(op, unknown(), registry.digests(), 0, number);
         }
-        assert!(matches!(log.after(5, 10), Next::Nothing));
-        assert!(matches!(log.after(1, 10), Next::Gap(5)));
+        std::assert_matches!(log.after(5, 10), Next::Nothing);
+        std::assert_matches!(log.after(1, 10), Next::Gap(5));
         let Next::Ops(first, ops) = log.after(2, 2) else {
             panic!("expected operations")
         };
@@ -201,10 +201,10 @@ mod tests {
         assert!(log.root_at(5, registry.digests()).is_some());
         assert!(log.take_dirty() && !log.take_dirty());
         log.set_capacity(1);
-        assert!(matches!(log.after(3, 10), Next::Gap(5)));
-        assert!(matches!(log.after(4, 10), Next::Ops(5, _)));
+        std::assert_matches!(log.after(3, 10), Next::Gap(5));
+        std::assert_matches!(log.after(4, 10), Next::Ops(5, _));
         log.set_capacity(0);
-        assert!(matches!(log.after(4, 10), Next::Gap(5)));
+        std::assert_matches!(log.after(4, 10), Next::Gap(5));
     }
 
     #[test]
@@ -220,11 +220,11 @@ mod tests {
         for length in [4_000, 4_000, 4_000] {
             log.record(switch(length), unknown(), registry.digests(), 0, 1);
         }
-        assert!(matches!(log.after(0, 10), Next::Gap(3)));
-        assert!(matches!(log.after(1, 10), Next::Ops(2, _)));
+        std::assert_matches!(log.after(0, 10), Next::Gap(3));
+        std::assert_matches!(log.after(1, 10), Next::Ops(2, _));
         // Nobody gets an operation from the log that is larger than the whole log. Digests bring its row.
         log.record(switch(20_000), unknown(), registry.digests(), 0, 1);
-        assert!(matches!(log.after(3, 10), Next::Gap(4)));
+        std::assert_matches!(log.after(3, 10), Next::Gap(4));
         assert_eq!(log.ring.lock().n_bytes, 0);
     }
 }

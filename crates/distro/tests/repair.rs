@@ -144,7 +144,7 @@ fn a_row_that_another_connection_took_over_unheard_stays_listed_while_it_is_repa
         rows: theirs.inventory().bucket_ids(bucket, other),
     };
     linked.take(ids.clone());
-    assert!(matches!(linked.questions()[..], [Reply::WantRows { .. }]));
+    std::assert_matches!(linked.questions()[..], [Reply::WantRows { .. }]);
     let client = |number| ClientId::new(other, number);
     assert_eq!(linked.publishers(&service), (vec![client(100)], 1));
 

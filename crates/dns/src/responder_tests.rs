@@ -252,8 +252,7 @@ fn a_parent_of_a_name_has_no_data_and_only_an_unknown_name_does_not_exist() {
         let [soa] = &response.authorities[..] else {
             panic!("{response}");
         };
-        assert!(
-            matches!(&soa.data, RData::SOA(data) if data.minimum == 1),
+        std::assert_matches!(&soa.data, RData::SOA(data) if data.minimum == 1,
             "{soa}"
         );
         assert_eq!((soa.name.to_ascii().as_str(), soa.ttl), ("nacos.", 1));

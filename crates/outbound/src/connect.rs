@@ -56,7 +56,7 @@ mod tests {
         while let Ok(Ok(stream)) = timeout(ATTEMPT_DELAY, TcpStream::connect(addresses[0])).await {
             backlog.push(stream);
         }
-        let connected = timeout(Duration::from_secs(60), first_responding(addresses.into())).await;
+        let connected = timeout(Duration::from_mins(1), first_responding(addresses.into())).await;
         assert_eq!(connected.unwrap().unwrap().peer_addr().unwrap(), addresses[2]);
         let refused = first_responding(vec![addresses[1]]).await;
         assert_eq!(refused.unwrap_err().kind(), io::ErrorKind::ConnectionRefused);

@@ -359,9 +359,9 @@ mod tests {
             .read_to_end(&mut packed)
             .unwrap();
         assert_eq!(unpack(&packed, 5000).unwrap(), [7; 5000]);
-        assert!(matches!(unpack(&packed, 4999), Err(SiteError::TooLarge(_))));
+        std::assert_matches!(unpack(&packed, 4999), Err(SiteError::TooLarge(_)));
         packed.pop();
-        assert!(matches!(unpack(&packed, 5000), Err(SiteError::Transport(_))));
+        std::assert_matches!(unpack(&packed, 5000), Err(SiteError::Transport(_)));
     }
 
     #[test]
@@ -369,6 +369,6 @@ mod tests {
         let private = "10.0.0.1:0".parse().unwrap();
         let link_local = "[fe80::1]:0".parse().unwrap();
         assert_eq!(allowed(vec![link_local, private]).unwrap(), [private]);
-        assert!(matches!(allowed(vec![link_local]), Err(SiteError::NotAllowed(_))));
+        std::assert_matches!(allowed(vec![link_local]), Err(SiteError::NotAllowed(_)));
     }
 }

@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 /// Time after which the certificates are read again.
-const CACHE_TTL: Duration = Duration::from_secs(60);
+const CACHE_TTL: Duration = Duration::from_mins(1);
 
 /// Reads CA certificates when they are needed, and follows changes of their files.
 pub struct TrustedAuthorities {

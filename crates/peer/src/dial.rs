@@ -237,6 +237,6 @@ mod tests {
             assert!(dialed.is_ok() && accepted.unwrap().1.ip().is_loopback());
         }
         drop(listener);
-        assert!(matches!(connect(&Tcp, &target).await, Err(DialError::Refused)));
+        std::assert_matches!(connect(&Tcp, &target).await, Err(DialError::Refused));
     }
 }

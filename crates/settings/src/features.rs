@@ -71,7 +71,7 @@ pub struct ConfigurationSettings {
 impl Default for ConfigurationSettings {
     fn default() -> Self {
         ConfigurationSettings {
-            history_life: Duration::from_secs(30 * 24 * 3600),
+            history_life: Duration::from_hours(30 * 24),
             history_bytes: 1 << 30,
             cache_bytes: 32 << 20,
             awaits_import: false,

@@ -452,7 +452,7 @@ mod tests {
             PollOutcome::More
         );
         let repeated = reader.on_response(page(3, true), 999, Millis(0));
-        assert!(matches!(repeated, PollOutcome::Failure(PollError::Malformed(_))));
+        std::assert_matches!(repeated, PollOutcome::Failure(PollError::Malformed(_)));
         let late = reader.on_response(page(4, true), 999, Millis::secs(63));
         assert_eq!(late, PollOutcome::Failure(PollError::TooSlow));
         assert!(reader.buckets().is_empty());

@@ -12,7 +12,7 @@ use crate::expected_lists::HEALED_WITHIN;
 use crate::findings::{Fault, Findings, Measure};
 
 /// Time after which the measurement ends.
-const GIVEN_UP: Duration = Duration::from_secs(60);
+const GIVEN_UP: Duration = Duration::from_mins(1);
 
 /// Measures the time until all running nodes serve, show each other as up and have the same data.
 pub(crate) async fn become_equal(cluster: &Cluster, findings: &Findings) {

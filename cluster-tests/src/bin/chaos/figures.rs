@@ -32,7 +32,7 @@ const N_SERVICES: usize = 1_000;
 /// Time in which bytes are counted.
 const COUNTED: Duration = Duration::from_secs(20);
 /// Longest wait in this module.
-const PATIENCE: Duration = Duration::from_secs(180);
+const PATIENCE: Duration = Duration::from_mins(3);
 /// Links between three nodes, one for each direction.
 const LINKS: f64 = 6.0;
 const MIB: f64 = 1_048_576.0;

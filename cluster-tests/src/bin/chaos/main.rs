@@ -55,7 +55,7 @@ const SUBSCRIPTIONS: usize = 10;
 /// Official clients of each kind.
 const CONSUMERS: usize = 2;
 /// Time in which all providers must register at the start.
-const LOADED: Duration = Duration::from_secs(120);
+const LOADED: Duration = Duration::from_mins(2);
 
 /// The arguments of the program.
 struct Options {

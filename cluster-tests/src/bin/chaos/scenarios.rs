@@ -21,7 +21,7 @@ use crate::providers::{Provider, Wish, World, all_registered};
 /// Time in which a node must end after SIGTERM.
 const END: Duration = Duration::from_secs(15);
 /// Time in which a node must be ready after it was started or continued.
-const READY: Duration = Duration::from_secs(60);
+const READY: Duration = Duration::from_mins(1);
 /// Time in which all providers must be registered after a fault.
 const SETTLED: Duration = Duration::from_secs(40);
 /// Time in which the others must mark a dead node as `DOWN`, so that the time can be measured.

@@ -16,7 +16,7 @@ use anyhow::Result;
 use tokio::time::sleep;
 
 /// Applications must work again within this time after a procedure, or `status` must name them.
-const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
+const RECOVERY_TIMEOUT: Duration = Duration::from_mins(2);
 /// A check may start a process, or ask every application.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The time that an operator takes for a step. Every SDK reconnects meanwhile, and meets the unfinished state.

@@ -39,7 +39,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 /// Time in which a new cluster takes its first write.
-const FOUNDED: Duration = Duration::from_secs(60);
+const FOUNDED: Duration = Duration::from_mins(1);
 
 fn settings(n_nodes: usize) -> ClusterBuilder {
     Cluster::builder(n_nodes)

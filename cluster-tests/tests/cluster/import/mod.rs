@@ -34,7 +34,7 @@ async fn start(flags: &[(&str, &str)]) -> Cluster {
     let http = cluster.node(0).http();
     cluster_tests::eventually(
         "the store takes writes",
-        std::time::Duration::from_secs(60),
+        std::time::Duration::from_mins(1),
         || async {
             let request = http.publication("g", "first", "1").query(&[("tenant", "ready")]);
             http.send(request).await?.with_status(200).map(drop)

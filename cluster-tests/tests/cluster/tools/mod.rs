@@ -35,7 +35,7 @@ async fn exchange(address: std::net::SocketAddr, request: &[u8]) -> Result<Strin
     let (mut reader, mut writer) = TcpStream::connect(address).await?.into_split();
     let mut answer = Vec::new();
     let both = async { tokio::try_join!(writer.write_all(request), reader.read_to_end(&mut answer)) };
-    tokio::time::timeout(std::time::Duration::from_secs(60), both).await??;
+    tokio::time::timeout(std::time::Duration::from_mins(1), both).await??;
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 

@@ -41,7 +41,7 @@ async fn status_counts_refused_applications_over_all_nodes_and_names_only_known_
         "note: the cluster refuses 1 application because of unusable credentials (removed account at 127.",
         "note: the cluster refuses 1 application because of missing permissions (user reader at 127.",
     ];
-    let status = eventually("status names all", Duration::from_secs(120), || async {
+    let status = eventually("status names all", Duration::from_mins(2), || async {
         tokio::time::sleep(RETRY_INTERVAL).await;
         for node in cluster.nodes() {
             node.http().call(WRITE).await?; // No SDK.

@@ -15,7 +15,7 @@ use super::steps::Sequence;
 /// Nacos shows a change half a second after its write, and gives no sign when it has shown all.
 const NACOS_DELAY: Duration = Duration::from_secs(1);
 /// After this time, each server may remove an empty service, or an override without its instance.
-const CLEANING: Duration = Duration::from_secs(60);
+const CLEANING: Duration = Duration::from_mins(1);
 /// Reads after which a difference counts. A busy Nacos needs several seconds.
 const MAX_READS: usize = 8;
 /// Reads after which a listed difference counts.

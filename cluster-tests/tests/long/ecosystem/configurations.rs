@@ -11,7 +11,7 @@ use crate::ecosystem::app::{App, Site};
 use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// Time in which a new cluster takes its first write, and in which a cluster is whole again after a restart.
-const WHOLE: Duration = Duration::from_secs(60);
+const WHOLE: Duration = Duration::from_mins(1);
 
 /// Publishes a configuration as soon as the store takes writes.
 pub(crate) async fn publish(http: &Http, group: &str, data_id: &str, text: &str) {

@@ -50,7 +50,7 @@ use configurations::{publish, remove};
 use steps::{Ending, JVM_STARTS, Steps};
 
 /// Longest time until an application has ended in good order. Both frameworks wait 10 s for running calls.
-const JVM_ENDS: Duration = Duration::from_secs(60);
+const JVM_ENDS: Duration = Duration::from_mins(1);
 
 /// Time in which the nodes find a silent client (14 s), and in which the client finds that it has no connection.
 const SILENT: Duration = Duration::from_secs(40);

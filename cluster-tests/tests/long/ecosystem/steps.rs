@@ -12,7 +12,7 @@ use cluster_tests::{Cluster, Http, Node, Service, Watch, eventually};
 use crate::ecosystem::app::App;
 
 /// Longest time until an application has started, on a busy machine.
-pub(crate) const JVM_STARTS: Duration = Duration::from_secs(120);
+pub(crate) const JVM_STARTS: Duration = Duration::from_mins(2);
 
 /// Number of calls with each reference that show that the consumer still works: about two seconds.
 const SOME_CALLS: usize = 40;

@@ -11,7 +11,7 @@ use cluster_tests::{Client, Cluster, Http, Instance, List, Service, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const PATIENCE: Duration = Duration::from_mins(1);
 
 pub(super) struct Sides {
     pub(super) cluster: Cluster,

@@ -14,7 +14,7 @@ use super::providers::instance;
 
 const SDKS: [&str; 4] = ["java-1", "java-2", "go", "python-grpc"];
 /// After a change of nodes, Python may take 30 s to subscribe again.
-const LISTENER_TIMEOUT: Duration = Duration::from_secs(60);
+const LISTENER_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The process of one SDK.
 pub(super) struct Caller {

@@ -13,7 +13,7 @@ use super::callers::{Caller, dig_gets};
 use super::providers::{Providers, instance};
 
 pub(crate) const NAMESPACE: &str = "prod";
-const EXIT_TIMEOUT: Duration = Duration::from_secs(60);
+const EXIT_TIMEOUT: Duration = Duration::from_mins(1);
 const HEALING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a named step. A failure panics, so that nodes and applications print their logs.

@@ -17,9 +17,9 @@ use anyhow::{Context, Result, ensure};
 use cluster_tests::wall_clock::WallClock;
 use cluster_tests::{Cluster, ClusterBuilder, Node, eventually};
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 
 fn three_nodes(clock: &WallClock) -> ClusterBuilder {
     let builder = Cluster::builder(3).flag("--drain-time", "100ms");

@@ -197,10 +197,7 @@ async fn of_twenty_concurrent_drafts_one_wins() -> Result<()> {
     let caller = Caller::new().await?;
     let replies = try_join_all((0..20).map(async |n| caller.upload("", &skill("pdf", &[n])?).await)).await?;
     let winners = Vec::from_iter((0..20).zip(&replies).filter(|(_, reply)| reply.status != 409));
-    assert!(
-        matches!(winners[..], [(_, Reply { status: 200, .. })]),
-        "{winners:?}"
-    );
+    std::assert_matches!(winners[..], [(_, Reply { status: 200, .. })], "{winners:?}");
     caller
         .on_skill(Method::POST, "/submit", json!({}))
         .await?

@@ -258,7 +258,7 @@ async fn overwrite_drafts(n_bytes: usize) -> Result<()> {
             "overwrite=true",
             &skill("pdf", &cluster_tests::skills::noise(seed, n_bytes))?,
         );
-        http.send(request.timeout(std::time::Duration::from_secs(60)))
+        http.send(request.timeout(std::time::Duration::from_mins(1)))
             .await?
             .json()?;
     }

@@ -19,7 +19,7 @@ use crate::api::Api;
 use crate::cli::shell::Shell;
 
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 
 /// Three nodes with logins, on which tests set rules for their own namespaces.
 async fn shared() -> &'static Cluster {

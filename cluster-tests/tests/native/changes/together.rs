@@ -382,8 +382,7 @@ async fn a_webhook_hears_once_of_a_proposal_and_of_each_file_and_the_audit_log_h
             .iter()
             .filter(|entry| entry["call"].to_string().contains("approve")),
     );
-    assert!(
-        matches!(entries[..], [entry] if THREE.iter().all(|name| entry.to_string().contains(name))),
+    std::assert_matches!(entries[..], [entry] if THREE.iter().all(|name| entry.to_string().contains(name)),
         "{entries:?}"
     );
     Ok(())

@@ -148,7 +148,7 @@ async fn a_client_whose_polls_go_to_changing_nodes_is_one_listener() -> Result<(
         if waits {
             request = request
                 .header("Long-Pulling-Timeout", "10000")
-                .timeout(std::time::Duration::from_secs(60));
+                .timeout(std::time::Duration::from_mins(1));
         }
         poller.send(request).await?.with_status(200)?;
     }

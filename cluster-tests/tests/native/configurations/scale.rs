@@ -32,7 +32,7 @@ async fn fill(api: &Api, batches: std::ops::Range<usize>) -> Result<()> {
         );
         request
             .body(zip(files)?)
-            .timeout(Duration::from_secs(600))
+            .timeout(Duration::from_mins(10))
             .send()
             .await?
             .error_for_status()?;

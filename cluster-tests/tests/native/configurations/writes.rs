@@ -159,7 +159,7 @@ async fn a_content_may_have_ten_mebibytes_and_no_more() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (a, path) = (Api::of(cluster.node(0)), "configuration?name=a");
     let content = format!("{}\"\r\n", "x".repeat(61)).repeat((10 << 20) / 64);
-    let send = |request: reqwest::RequestBuilder| request.timeout(Duration::from_secs(120)).send();
+    let send = |request: reqwest::RequestBuilder| request.timeout(Duration::from_mins(2)).send();
     let put = |content: &str| {
         send(
             a.request(Method::PUT, path)

@@ -17,7 +17,7 @@ use serde_json::Value;
 use crate::api::Api;
 
 /// Time in which an event must be there, also when it waits for the timers of a node on a busy machine.
-const IN_TIME: Duration = Duration::from_secs(60);
+const IN_TIME: Duration = Duration::from_mins(1);
 
 /// One node that refuses nothing for overload, however slow the machine is.
 async fn never_busy() -> cluster_tests::Cluster {

@@ -217,7 +217,7 @@ async fn a_persistent_service_with_settings_borrows_while_its_probes_fail() -> R
     use cluster_tests::http::joined;
     use tokio::net::TcpListener;
 
-    const PROBES: Duration = Duration::from_secs(60);
+    const PROBES: Duration = Duration::from_mins(1);
     let cluster = OPEN.get().await;
     let pair = Pair::new(&cluster).await?;
     let node = cluster.node(0);

@@ -12,7 +12,7 @@ use crate::api::Api;
 use crate::cli::manual::blocks;
 use crate::cli::shell::Shell;
 
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Starts nodes, and returns the shell of an administrator at the first one.
 pub(super) async fn start(nodes: ClusterBuilder) -> Result<(Cluster, Shell)> {

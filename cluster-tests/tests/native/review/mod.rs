@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use crate::api::Api;
 
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 /// The configuration of all tests.
 const CONFIGURATION: &str = "configuration?name=c.yaml";
 /// A rule for it.

@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 use crate::api::Api;
 
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 const NAME: &str = "orders.txt";
 const ROLLOUT: &str = "rollout?name=orders.txt";
 const CONFIGURATION: &str = "configuration?name=orders.txt";

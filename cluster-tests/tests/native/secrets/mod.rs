@@ -34,7 +34,7 @@ use crate::api::Api;
 use crate::cli::shell::Shell;
 
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 const CONFIGURATION: &str = "configuration?name=a.yaml";
 const QUERY_V1: &str = "GET /nacos/v1/cs/configs?dataId=a.yaml&group=DEFAULT_GROUP";
 const VALUE: &str = "canary7Hq2xW";

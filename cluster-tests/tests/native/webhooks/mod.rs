@@ -18,7 +18,7 @@ use serde_json::Value;
 use crate::api::Api;
 
 /// Longest wait for a condition.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Nodes that report and retry without long pauses.
 fn quick(n_nodes: usize) -> ClusterBuilder {

@@ -91,9 +91,9 @@ pub(super) mod tests {
         assert!(unpack(&both, limit, count).await.unwrap() == half.repeat(2));
         assert_eq!(n_counted, limit + DECODER);
         let above = unpack(&both, limit - 1, |_| Ok(())).await;
-        assert!(matches!(above, Err(GzipError::TooLarge(_))));
+        std::assert_matches!(above, Err(GzipError::TooLarge(_)));
         let refused = unpack(&both, limit, |_| Err(NoRoom::Busy)).await;
-        assert!(matches!(refused, Err(GzipError::NoRoom(_))));
+        std::assert_matches!(refused, Err(GzipError::NoRoom(_)));
     }
 
     #[tokio::test]
@@ -104,7 +104,7 @@ pub(super) mod tests {
         broken.push([&whole[..whole.len() - 8], &[0; 8]].concat());
         for bytes in broken {
             let unpacked = unpack(&bytes, 100, |_| Ok(())).await;
-            assert!(matches!(unpacked, Err(GzipError::Invalid(_))), "{bytes:?}");
+            std::assert_matches!(unpacked, Err(GzipError::Invalid(_)), "{bytes:?}");
         }
     }
 }

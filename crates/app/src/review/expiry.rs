@@ -23,7 +23,7 @@ pub(super) const CLOSED_TTL: Millis = Millis(7 * 86_400_000);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The same without proposals, when only rollouts add notices.
-const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+const IDLE_INTERVAL: Duration = Duration::from_mins(1);
 /// Largest size of all closed proposals without their texts, in bytes. Each member has them in memory.
 const CLOSED_BYTES: u64 = 4 << 20;
 /// Largest size of their texts, in bytes.

@@ -67,7 +67,7 @@ async fn application(dir: &TempDir) -> Application {
             sleep(Duration::from_millis(20)).await;
         }
     };
-    timeout(Duration::from_secs(60), leading).await.unwrap();
+    timeout(Duration::from_mins(1), leading).await.unwrap();
     app
 }
 

@@ -33,7 +33,7 @@ const TRACE_POLL_INTERVAL: Duration = Duration::from_millis(150);
 /// Pause after a failure.
 const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 /// Time between two looks for old rollouts.
-const CLEANING: Duration = Duration::from_secs(3600);
+const CLEANING: Duration = Duration::from_hours(1);
 /// Time for which a rollout stays after its end.
 const ENDED_TTL: Millis = Millis(7 * 86_400_000);
 /// An event may arrive so many milliseconds after its time.

@@ -16,7 +16,7 @@ use crate::store::vault::Vault;
 /// Longest wait for a member that does not tell its keys. One that is down may be about to start.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 /// Longest wait for a member that starts too. In a cold start, that one waits 30 s for the disk snapshot of this node.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(crate) type KeySet = BTreeSet<KeyId>;
 

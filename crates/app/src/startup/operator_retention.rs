@@ -35,7 +35,7 @@ const PURGE_INTERVAL: Millis = Millis::secs(3_600);
 /// Time between two checks that the file is still there.
 const PATH_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Longest time between two questions for the tenures of the others.
-const MAX_ASK_INTERVAL: Duration = Duration::from_secs(3_600);
+const MAX_ASK_INTERVAL: Duration = Duration::from_hours(1);
 /// Longest wait for a running member that may become a witness.
 const WITNESS_TIMEOUT: Millis = Millis::secs(60);
 /// Time for which a member reports that it has kept old data.

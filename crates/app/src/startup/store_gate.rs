@@ -20,7 +20,7 @@ use crate::store::leader_wait::RETRY_INTERVAL;
 /// Time between two questions for the keys of the other members.
 const KEY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Shortest time between two attempts to give up the lead. Each delays writes.
-const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(60);
+const STEP_DOWN_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Sets the gate until the node serves. A node that serves never stops because of the store.
 pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {

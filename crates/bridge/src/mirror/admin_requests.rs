@@ -14,7 +14,7 @@ use tokio::time::timeout;
 /// Requests of each kind that are at Nacos at a time.
 const AT_A_TIME: usize = 8;
 /// Longest time for a request, with its wait.
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = Duration::from_mins(1);
 
 pub(super) type Response = (ServiceKey, AdminRequest, Result<Vec<Instance>, Failure>);
 

@@ -22,7 +22,7 @@ use crate::progress::Progress;
 
 /// For the requests of a backup and of a restore.
 pub(crate) const RETRY: Retry = Retry {
-    patience: Duration::from_secs(60),
+    patience: Duration::from_mins(1),
     pause: Duration::from_millis(500),
 };
 /// Names of standard output.

@@ -33,7 +33,7 @@ use crate::output::{Output, note};
 /// Time between two looks at an open proposal.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Time without a response after which the command stops waiting.
-const OUTAGE_TIMEOUT: Duration = Duration::from_secs(300);
+const OUTAGE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The open and the closed proposals for a configuration, the oldest first.
 pub(super) async fn all_of(call: &Invocation, name: &Name) -> Result<Vec<Proposal>, Refusal> {

@@ -29,7 +29,7 @@ use crate::output::{Output, note};
 /// Time between two looks at a rollout.
 const PERIOD: Duration = Duration::from_millis(500);
 /// Time without a response after which the command gives up. The rollout goes on without it.
-const OUTAGE_TIMEOUT: Duration = Duration::from_secs(300);
+const OUTAGE_TIMEOUT: Duration = Duration::from_mins(5);
 /// A shorter hold is not worth a line.
 const SHORT_HOLD: Duration = Duration::from_secs(3);
 

@@ -27,7 +27,7 @@ use crate::password::read_secret;
 use crate::site_remarks;
 
 /// Longest time for the response to `sites set`. The node probes the site, writes, and waits for the first polls.
-const SET_TIMEOUT: Duration = Duration::from_secs(60);
+const SET_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Lists or changes the other clusters from which fallback rules can borrow
 #[derive(Args)]

@@ -17,7 +17,7 @@ pub(crate) const FIRST_CHECK: Duration = Duration::from_secs(1);
 /// Time between the checks that follow.
 pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(6);
 /// Longest time between two checks.
-pub(crate) const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+pub(crate) const MAX_CHECK_INTERVAL: Duration = Duration::from_mins(1);
 /// Most values that are kept in memory for topics without a watcher.
 const MAX_REMEMBERED: usize = 256;
 

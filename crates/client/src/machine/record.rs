@@ -14,7 +14,7 @@ use crate::model::instance::Instance;
 /// Time between heartbeats, unless the instance or the server names another.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const MIN_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
-const MAX_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(60);
+const MAX_HEARTBEAT_INTERVAL: Duration = Duration::from_mins(1);
 /// Longest pause between two attempts of a write.
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 /// A write without a response may still arrive within this time, and undo a later one. So the last is repeated then.

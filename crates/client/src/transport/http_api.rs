@@ -37,7 +37,7 @@ const LOGIN_REFUSALS: [&[&str]; 4] = [
     &["handle api compatibility failed"],
 ];
 /// The life of a token whose server names none, and the most that is believed.
-const MAX_TOKEN_LIFE: Duration = Duration::from_secs(24 * 3600);
+const MAX_TOKEN_LIFE: Duration = Duration::from_hours(24);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]

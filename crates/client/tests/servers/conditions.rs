@@ -34,8 +34,7 @@ async fn a_condition_is_not_sent_to_a_nacos_that_ignores_it() -> Result<()> {
         let result = client
             .publish_config("x", Publication::new("b").if_absent())
             .await;
-        assert!(
-            matches!(&result, Err(Error::Rejected { message, .. }) if message.contains(version)),
+        std::assert_matches!(&result, Err(Error::Rejected { message, .. }) if message.contains(version),
             "{result:?}"
         );
         assert_eq!(mock.seen(PUBLISH).len(), 0);

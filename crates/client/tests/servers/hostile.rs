@@ -54,8 +54,7 @@ async fn an_endless_response_ends_at_the_limit() -> Result<()> {
             .instances("orders")
             .await
             .err();
-        assert!(
-            matches!(&error, Some(Error::BadResponse { reason }) if reason.contains("limit")),
+        std::assert_matches!(&error, Some(Error::BadResponse { reason }) if reason.contains("limit"),
             "{error:?}"
         );
         Ok(())
@@ -86,10 +85,7 @@ async fn a_malformed_list_is_an_error_and_never_an_empty_list() -> Result<()> {
                 client.instances("orders").await.err(),
                 client.watch("orders").await.err(),
             ] {
-                assert!(
-                    matches!(error, Some(Error::BadResponse { .. })),
-                    "{text:.40}: {error:?}"
-                );
+                std::assert_matches!(error, Some(Error::BadResponse { .. }), "{text:.40}: {error:?}");
             }
             Ok(())
         })
@@ -351,7 +347,7 @@ async fn a_wrong_context_path_is_no_missing_configuration() -> Result<()> {
     let mock = Mock::start(|_| Some(Reply::Http(404, "no such page".into()))).await?;
     let client = mock.client(Transport::Http).call_timeout(SHORT).build()?;
     until("offline", || matches!(client.status().connection, ConnectionState::Offline { reason } if reason.contains("404"))).await?;
-    assert!(matches!(client.config("a").await, Err(Error::Unreachable { .. })));
+    std::assert_matches!(client.config("a").await, Err(Error::Unreachable { .. }));
     Ok(())
 }
 

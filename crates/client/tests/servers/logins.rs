@@ -90,7 +90,7 @@ async fn what_nacos_answers_with_500_to_wrong_credentials_is_a_refusal() -> Resu
         .await?;
         let client = mock.client(Transport::Http).login("ann", "wrong").build()?;
         let result = client.instances("orders").await;
-        assert!(matches!(result, Err(Error::Denied { .. })), "{text}: {result:?}");
+        std::assert_matches!(result, Err(Error::Denied { .. }), "{text}: {result:?}");
     }
     Ok(())
 }

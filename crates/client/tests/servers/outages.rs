@@ -103,10 +103,7 @@ async fn applications_start_from_their_snapshots_and_catch_up_when_the_only_node
                 .latest()
                 .is_some_and(|c| c.content() == "before" && c.origin() == Origin::Snapshot)
         );
-        assert!(matches!(
-            client.status().connection,
-            ConnectionState::Offline { .. }
-        ));
+        std::assert_matches!(client.status().connection, ConnectionState::Offline { .. });
         started.push((registration, watch, config));
     }
 

@@ -354,8 +354,7 @@ async fn a_rejected_instance_leaves_the_others_registered(target: &Target) -> Re
             .err(),
     ];
     for error in errors {
-        assert!(
-            matches!(&error, Some(Error::Rejected { code: 400, message }) if message.contains("1024")),
+        std::assert_matches!(&error, Some(Error::Rejected { code: 400, message }) if message.contains("1024"),
             "{error:?}"
         );
     }
@@ -483,10 +482,10 @@ pub(crate) async fn a_typed_watch_keeps_the_last_good_value(target: &Target) -> 
         ("yaml", "rate: N"),
     ] {
         let name = format!("{}.{extension}", unique("typed"));
-        assert!(matches!(
+        std::assert_matches!(
             author.watch_config_as::<Limits>(&name).await,
             Err(Error::NotFound { .. })
-        ));
+        );
         author.publish_config(&name, form.replace('N', "1")).await?;
         let mut watch = try_eventually(PATIENCE, || async {
             Ok(author.watch_config_as::<Limits>(&name).await?)

@@ -134,7 +134,7 @@ async fn tls_checks_the_server_and_a_certificate_stands_for_a_password() -> Resu
         is_denied(&builder(trusting.clone()).build()?).await;
         let own = Tls::from_rustls(rustls_trusting(&cluster.authority)?);
         works(&builder(own.clone()).login("nacos", ADMIN_PASSWORD).build()?).await?;
-        assert!(matches!(builder(own.ca_file(&saved)).build(), Err(Error::Invalid { item: "TLS settings", .. })));
+        std::assert_matches!(builder(own.ca_file(&saved)).build(), Err(Error::Invalid { item: "TLS settings", .. }));
         for tls in [Tls::new().ca_file(clients.file()), trusting.server_name("other.test")] {
             let client = builder(tls).call_timeout(Duration::from_millis(100)).build()?;
             let is_refused = || matches!(client.status().connection, ConnectionState::Offline { reason } if reason.contains("certificate"));

@@ -38,7 +38,7 @@ fn requests_with(
         commands.into_iter().map(Input::Command).collect::<VecDeque<_>>(),
         Vec::new(),
     );
-    while cluster.now < Duration::from_secs(300) {
+    while cluster.now < Duration::from_mins(5) {
         if inputs.is_empty() {
             cluster.now = machine.next_timeout().unwrap_or(Duration::MAX / 2);
         }
@@ -111,7 +111,7 @@ fn heartbeats_come_every_five_seconds_and_are_light_after_the_first() -> Result<
     };
     let sent = requests(Transport::Http, register.clone())?;
     assert_intervals(&sent, &[5.0; 20]);
-    assert!(matches!(sent[1].1, Request::Heartbeat { is_light: false, .. }));
+    std::assert_matches!(sent[1].1, Request::Heartbeat { is_light: false, .. });
     assert!(
         sent[2..]
             .iter()

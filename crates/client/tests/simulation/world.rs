@@ -14,7 +14,7 @@ use rollcall_client::{ConfigName, Counters, EmptyProtection, Error, Instance, Se
 use crate::cluster::Cluster;
 use crate::planted::{Fault, Planted};
 
-const TROUBLE: Duration = Duration::from_secs(60);
+const TROUBLE: Duration = Duration::from_mins(1);
 /// Covers the longest silence, an empty list that is held back, and the longest time between two checks.
 const CALM: Duration = Duration::from_secs(130);
 const SERVERS: &str = "s0,s1,s2";

@@ -97,10 +97,7 @@ mod tests {
             assert_eq!(class(text, false), Ok(Class::Text), "{text}");
         }
         for odd in ["a${b}", "a\0", "\u{1b}", "\u{7f}", "\u{85}", "\u{ffff}"] {
-            assert!(
-                matches!(class(odd, false), Err(SecretError::NeedsVerbatim(_))),
-                "{odd:?}"
-            );
+            std::assert_matches!(class(odd, false), Err(SecretError::NeedsVerbatim(_)), "{odd:?}");
             assert_eq!(class(odd, true), Ok(Class::Verbatim), "{odd:?}");
         }
         let longest = "a".repeat(MAX_VALUE_BYTES);

@@ -69,7 +69,7 @@ async fn until(what: &str, condition: impl Fn() -> bool) {
             sleep(Duration::from_millis(20)).await;
         }
     };
-    timeout(Duration::from_secs(60), waiting).await.expect(what);
+    timeout(Duration::from_mins(1), waiting).await.expect(what);
 }
 
 /// Makes a store whose log lacks its first entries.

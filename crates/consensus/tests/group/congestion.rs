@@ -96,10 +96,7 @@ async fn readers_on_busy_workers_catch_up_in_one_pass_of_the_queue() {
         }
         sleep(Duration::from_millis(500)).await;
         for reader in readers.into_iter().rev() {
-            assert!(matches!(
-                tokio::task::unconstrained(reader).now_or_never(),
-                Some(Ok(()))
-            ));
+            std::assert_matches!(tokio::task::unconstrained(reader).now_or_never(), Some(Ok(())));
         }
     }
 }

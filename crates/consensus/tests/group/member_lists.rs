@@ -33,6 +33,6 @@ fn a_leader_goes_on_while_its_list_is_set() {
         runtime.block_on(lead_while_the_list_is_set());
         end.send(())
     });
-    let ended = has_ended.recv_timeout(Duration::from_secs(120));
+    let ended = has_ended.recv_timeout(Duration::from_mins(2));
     ended.expect("the store hangs");
 }

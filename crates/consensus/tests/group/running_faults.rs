@@ -20,7 +20,7 @@ fn has_problem(cluster: &Cluster, node: usize, text: &str) -> bool {
 }
 
 async fn failure(store: &Store) -> Failure {
-    let failed = timeout(Duration::from_secs(60), store.failed()).await;
+    let failed = timeout(Duration::from_mins(1), store.failed()).await;
     failed.unwrap_or_else(|_| panic!("the store goes on: {:#?}", store.status()))
 }
 
@@ -66,10 +66,7 @@ async fn a_member_that_cannot_apply_an_entry_stops_and_the_leader_reports_it() {
     });
     cluster.list(&[0, 1]);
     cluster.run(1).await;
-    assert!(matches!(
-        failure(&cluster.store(1)).await,
-        Failure::Storage { .. }
-    ));
+    std::assert_matches!(failure(&cluster.store(1)).await, Failure::Storage { .. });
     cluster
         .until(|| has_problem(&cluster, 0, "node1:1 does not answer"))
         .await;

@@ -74,7 +74,7 @@ async fn voters_that_stop_together_stay_for_the_handover_although_messages_overt
 #[tokio::test(start_paused = true)]
 async fn a_further_member_stands_by_and_the_status_says_what_would_give_it_a_vote() {
     let cluster = old_and_new(3, 1, false).await;
-    sleep(Duration::from_secs(60)).await;
+    sleep(Duration::from_mins(1)).await;
     let status = cluster.status(3);
     assert_eq!((status.role, status.problems), (Role::Learner, Vec::new()));
     let needs = Vec::from_iter(cluster.status(0).members.iter().filter_map(|member| member.needs));
@@ -143,7 +143,7 @@ async fn empty_nodes_create_no_store_while_members_of_one_have_their_list() {
     for node in new {
         cluster.run(node).await;
     }
-    sleep(Duration::from_secs(60)).await;
+    sleep(Duration::from_mins(1)).await;
     for node in new {
         cluster.reports(node, "another cluster_name").await;
         assert_eq!(cluster.status(node).role, Role::Waiting);

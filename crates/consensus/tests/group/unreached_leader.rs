@@ -48,7 +48,7 @@ async fn a_leader_goes_on_when_nobody_can_take_its_place() {
     }
     sleep(Duration::from_secs(90)).await;
     let (began, mut waited) = (Instant::now(), Duration::ZERO);
-    while began.elapsed() < Duration::from_secs(60) {
+    while began.elapsed() < Duration::from_mins(1) {
         let asked = Instant::now();
         put(&cluster.store(leader), "a", b"1").await;
         waited += asked.elapsed();

@@ -94,7 +94,7 @@ async fn a_node_that_was_away_for_a_week_brings_no_right_back() {
     .await;
     // The logs forget both changes meanwhile.
     for _ in 0..7 {
-        advance(Duration::from_secs(24 * 3600)).await;
+        advance(Duration::from_hours(24)).await;
         for number in 0..45 {
             put(&cluster.store(0), "other", &[number; 1_000]).await;
         }

@@ -17,7 +17,7 @@ impl Cluster {
             .iter()
             .map(|(k, v)| (k.to_string(), v.to_vec()))
             .collect();
-        let deadline = Instant::now() + Duration::from_secs(60);
+        let deadline = Instant::now() + Duration::from_mins(1);
         loop {
             let found = read(&self.store(node)).await;
             if found == expected {
@@ -236,11 +236,11 @@ async fn a_reader_gets_all_changes_in_order() {
     put(&cluster.store(0), "a", b"0").await;
     let mut changes = cluster.store(0).changes();
     assert_eq!(changes.next().await, Some(Update::Reload));
-    assert!(matches!(changes.next().await, Some(Update::Changes(changes)) if changes.len() == 1));
+    std::assert_matches!(changes.next().await, Some(Update::Changes(changes)) if changes.len() == 1);
     assert_eq!(changes.next().await, Some(Update::Complete));
     let store = cluster.store(0);
     let writing = tokio::spawn(async move { put_once(&store, "b", b"1").await });
-    assert!(matches!(changes.next().await, Some(Update::Changes(changes)) if changes.len() == 1));
+    std::assert_matches!(changes.next().await, Some(Update::Changes(changes)) if changes.len() == 1);
     // The write waits until the reader has taken in the change.
     assert!(!writing.is_finished());
     assert!(timeout(Duration::from_millis(100), changes.next()).await.is_err());

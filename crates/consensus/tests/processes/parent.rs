@@ -14,7 +14,7 @@ use crate::clients::Clients;
 use crate::node::{LEADER, READ, VOTES, ask};
 
 /// Longest time for anything that should happen.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_mins(2);
 /// Number of faults in a round, and smallest number of its acknowledged writes.
 const N_FAULTS: usize = 6;
 const N_WRITES: usize = 5_000;

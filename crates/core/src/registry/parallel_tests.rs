@@ -29,7 +29,7 @@ impl ReplicationLog for Nothing {
 const ME: MemberId = MemberId(1);
 const NOW: Now = Now::at(Millis(1_000), Millis(1_700_000_000_000));
 /// Longest time for all threads. They need far less than a second.
-const TIMEOUT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// What a thread does again and again. `round` says with which data.
 type Work = fn(&Registry, round: u64, &mut Turn<'_>);

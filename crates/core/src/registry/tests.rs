@@ -1157,10 +1157,7 @@ fn what_operators_change_is_handed_to_the_store_once() {
     f.set_override(&at(1, 1.0), 0.5);
     f.set_record(&RecordKey::Switch("x".into()), Some(Record::Switch("1".into())));
     let ops = f.registry.take_durable();
-    assert!(matches!(
-        ops.as_slice(),
-        [RowOp::Versioned { .. }, RowOp::Record { .. }]
-    ));
+    std::assert_matches!(ops.as_slice(), [RowOp::Versioned { .. }, RowOp::Record { .. }]);
     assert!(f.registry.take_durable().is_empty());
 }
 

@@ -162,7 +162,7 @@ fn while_lists_differ_all_hear_and_judge_from_then_on() {
     let differing = view(&table, Some(&before), 20);
     assert!(!differing.lists_agree());
     for service in &services {
-        assert!(matches!(differing.judge(service), Judge::Since(_)));
+        std::assert_matches!(differing.judge(service), Judge::Since(_));
         assert_eq!(
             differing.hearers(service).count(),
             4,

@@ -95,7 +95,7 @@ mod tests {
         let huge = [253, 0, 0, 0, 0, 0, 0, 0, 0x40];
         for body in [&[3, b'a'][..], &[2, 0xc3, 0x28], &huge] {
             let read = codec::read::<WireText>(1, &[&[1, 1, 0], body].concat());
-            assert!(matches!(read, Err(CodecError::Body(_))), "{read:?}");
+            std::assert_matches!(read, Err(CodecError::Body(_)), "{read:?}");
         }
     }
 }

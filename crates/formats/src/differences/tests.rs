@@ -13,7 +13,7 @@ fn between((left_kind, left): (&str, &str), (kind, text): (&str, &str)) -> Diffe
     Differences::between(
         left,
         Typed { kind, text },
-        Instant::now() + Duration::from_secs(600),
+        Instant::now() + Duration::from_mins(10),
     )
 }
 

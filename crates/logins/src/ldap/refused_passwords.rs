@@ -24,9 +24,9 @@ const REMEMBERED: usize = 16_384;
 const INVALID_CREDENTIALS: u32 = 49;
 /// For how long a password is held back that is surely wrong. Domains forget failures only after a time without any, and all
 /// nodes add to one count.
-const SURE_HOLD: Duration = Duration::from_secs(24 * 3_600);
+const SURE_HOLD: Duration = Duration::from_hours(24);
 /// The same for one that may become right without a sign, after its second refusal.
-pub(super) const UNSURE_HOLD: Duration = Duration::from_secs(3_600);
+pub(super) const UNSURE_HOLD: Duration = Duration::from_hours(1);
 
 /// What a refused bind says about its password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

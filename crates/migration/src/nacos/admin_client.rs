@@ -21,7 +21,7 @@ const USUAL_PATH: &str = "/nacos";
 /// Longest time without any byte of a response.
 const READ_TIMEOUT: Duration = Duration::from_secs(25);
 /// Longest time for a whole body.
-const BODY_TIMEOUT: Duration = Duration::from_secs(300);
+const BODY_TIMEOUT: Duration = Duration::from_mins(5);
 /// Pause before a request is repeated after the status 503.
 const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 

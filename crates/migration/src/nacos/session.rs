@@ -9,7 +9,7 @@ use super::error::ErrorKind;
 
 /// Pause after a refused login. It doubles with each further one, because a directory may lock the account.
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
-const MAX_BACKOFF: Duration = Duration::from_secs(120);
+const MAX_BACKOFF: Duration = Duration::from_mins(2);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]

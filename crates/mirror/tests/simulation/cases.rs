@@ -254,7 +254,7 @@ fn the_two_copies_are_at_different_nodes_also_when_one_is_down() {
             .values()
             .filter(|it| !it.published.is_empty());
         let nodes: Vec<_> = holders.map(|it| it.node).collect();
-        assert!(matches!(nodes[..], [a, b] if a != b), "{nodes:?}");
+        std::assert_matches!(nodes[..], [a, b] if a != b, "{nodes:?}");
         assert!(
             world
                 .members

@@ -92,7 +92,7 @@ const LINGER: Duration = Duration::from_millis(300);
 const CLOSE_GRACE: Duration = Duration::from_secs(1);
 /// Longest time until the first request on a connection. Also the longest time for the head of an HTTP/1 request, and
 /// between two such requests.
-const HEADER_TIMEOUT: Duration = Duration::from_secs(60);
+const HEADER_TIMEOUT: Duration = Duration::from_mins(1);
 /// Default for the number of connections without a request.
 const NEWCOMERS: usize = 512;
 /// Longest time for which a socket may take no data before its connection is closed. Such a connection may keep a long
@@ -584,7 +584,7 @@ mod tests {
     }
 
     async fn ended(served: tokio::task::JoinHandle<()>) {
-        let patience = Duration::from_secs(600);
+        let patience = Duration::from_mins(10);
         tokio::time::timeout(patience, served).await.unwrap().unwrap();
     }
 

@@ -297,7 +297,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn slow_callers_delay_others_briefly_and_those_of_one_address_delay_no_other() {
-        let slow = Duration::from_secs(60);
+        let slow = Duration::from_mins(1);
         assert_eq!(burst(0..5, slow).await, (1, GRACE));
         assert_eq!(burst(0..40, slow).await, (36, ADMISSION_TIMEOUT));
         assert_eq!(

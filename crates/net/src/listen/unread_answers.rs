@@ -285,7 +285,7 @@ mod tests {
 
     async fn read_part(answer: &mut Watched) {
         let part = poll_fn(|context| Pin::new(&mut *answer).poll_frame(context)).await;
-        assert!(matches!(part, Some(Ok(_))));
+        std::assert_matches!(part, Some(Ok(_)));
     }
 
     #[tokio::test(start_paused = true)]

@@ -69,8 +69,8 @@ struct Limits {
 const LIMITS: Limits = Limits {
     prompt: Duration::from_millis(250),
     wait: Duration::from_secs(30),
-    recent: Duration::from_secs(300),
-    outage: Duration::from_secs(3600),
+    recent: Duration::from_mins(5),
+    outage: Duration::from_hours(1),
     n_threads: 64,
     n_names: 10_000,
 };

@@ -7,7 +7,7 @@ use futures_util::FutureExt;
 
 use super::*;
 
-const UNREACHED_TIMEOUT: Duration = Duration::from_secs(60);
+const UNREACHED_TIMEOUT: Duration = Duration::from_mins(1);
 const ALWAYS_PROMPT: Limits = Limits {
     prompt: UNREACHED_TIMEOUT,
     ..LIMITS
@@ -139,9 +139,9 @@ async fn waits_threads_and_names_are_bounded_and_ip_addresses_need_none() {
     });
     for host in ["b.test", "c.test", "d.test"] {
         let error = names.resolver.look_up(host, 80).await.unwrap_err();
-        assert!(matches!(error.cause, Cause::Late), "{error}");
+        std::assert_matches!(error.cause, Cause::Late, "{error}");
     }
-    assert!(matches!(names.ask().await.unwrap_err().cause, Cause::Busy));
+    std::assert_matches!(names.ask().await.unwrap_err().cause, Cause::Busy);
     assert_eq!(names.resolver.0.state.lock().n_threads, 2);
     for host in ["127.0.0.1", "::1", "[::1]"] {
         assert!(names.resolver.prepare(host).now_or_never().is_some());

@@ -263,7 +263,7 @@ fn a_client_listens_to_a_limited_number_of_configurations() {
     let id = client(&node, "a");
     listen(&node, id, &["x", "y"]).unwrap();
     listen(&node, id, &["x", "y"]).unwrap();
-    assert!(matches!(listen(&node, id, &["z"]), Err(NodeError::AboveLimit(_))));
+    std::assert_matches!(listen(&node, id, &["z"]), Err(NodeError::AboveLimit(_)));
     node.configurations.end(id, &[key("x")], clock(0));
     listen(&node, id, &["z"]).unwrap();
     assert_eq!(

@@ -304,7 +304,7 @@ fn close_at_one_moment(fixture: &mut Alone, n_connections: usize, rows_each: u16
             .node
             .run(now, actions, |turn| fixture.node.close_connection(id, turn));
         assert_eq!(n_rows(&fixture.node), before, "closing itself does little");
-        assert!(matches!(actions.0[..], [Action::Wake]), "{actions:?}");
+        std::assert_matches!(actions.0[..], [Action::Wake], "{actions:?}");
     }
 }
 
@@ -500,7 +500,7 @@ mod slow {
             })
             .unwrap();
         }
-        assert!(matches!(accept().unwrap().2.resume, Resume::At { .. }));
+        std::assert_matches!(accept().unwrap().2.resume, Resume::At { .. });
         let refusal = LinkRefusal::NotAMember {
             member: "10.0.0.1:8848".into(),
         };

@@ -200,10 +200,7 @@ fn one_client_takes_no_patterns_from_another() {
     watched.client = watched.provider;
     assert_eq!(watched.watch(ALL, &[], true), Ok(false));
     let long = format!("public>>G>>{}", "x".repeat(1_024));
-    assert!(matches!(
-        watched.watch(&long, &[], true),
-        Err(NodeError::AboveLimit(_))
-    ));
+    std::assert_matches!(watched.watch(&long, &[], true), Err(NodeError::AboveLimit(_)));
 }
 
 #[test]
@@ -214,10 +211,10 @@ fn patterns_and_their_matches_are_bounded() {
     }
     assert_eq!(watched.watch(ALL, &[], true), Err(NodeError::TooManyPatterns));
     assert_eq!(watched.watch("public>>G>>x1*", &[], true), Ok(false));
-    assert!(matches!(
+    std::assert_matches!(
         watched.watch("public>>G", &[], true),
         Err(NodeError::BadPattern(_))
-    ));
+    );
     for n in 0..600 {
         watched.publish(&format!("x1-{n:03}"), true);
     }

@@ -55,13 +55,10 @@ fn digests_come_back_as_they_were_written() {
 #[test]
 fn each_level_is_told_by_its_form() {
     let read = |json| serde_json::from_str::<DigestLevel>(json).unwrap();
-    assert!(matches!(
-        read(r#"{"ready":true,"origins":[]}"#),
-        DigestLevel::Root(_)
-    ));
-    assert!(matches!(read(r#"["01","02"]"#), DigestLevel::Buckets(_)));
+    std::assert_matches!(read(r#"{"ready":true,"origins":[]}"#), DigestLevel::Root(_));
+    std::assert_matches!(read(r#"["01","02"]"#), DigestLevel::Buckets(_));
     for subjects in ["{}", r#"{"ready":"01","origins":"02"}"#] {
-        assert!(matches!(read(subjects), DigestLevel::Subjects(_)));
+        std::assert_matches!(read(subjects), DigestLevel::Subjects(_));
     }
 }
 

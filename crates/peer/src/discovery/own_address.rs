@@ -27,7 +27,7 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_sec
 /// address for a moment.
 const LOOKS_WHILE_SERVING: u32 = 3;
 /// Time after the start of a process for which name servers may give an old answer for its name.
-const OLD_ANSWERS: Duration = Duration::from_secs(60);
+const OLD_ANSWERS: Duration = Duration::from_mins(1);
 
 /// Result of a check.
 enum Found {

@@ -482,10 +482,10 @@ mod tests {
     #[test]
     fn another_member_at_the_address_is_noticed() {
         assert_eq!(check_challenge(&challenge(1), "127.0.0.1:8858"), Ok(()));
-        assert!(matches!(
+        std::assert_matches!(
             check_challenge(&challenge(1), "127.0.0.1:8868"),
             Err(HandshakeError::OtherMember { .. })
-        ));
+        );
     }
 
     #[test]
@@ -504,10 +504,7 @@ mod tests {
         );
         let at = |now| check_proof(&secret, &hello, &challenge, &proof, now);
         assert_eq!(at(TIME + Millis::secs(60)), Ok(()));
-        assert!(matches!(
-            at(TIME + Millis::secs(61)),
-            Err(LinkRefusal::Clock { .. })
-        ));
+        std::assert_matches!(at(TIME + Millis::secs(61)), Err(LinkRefusal::Clock { .. }));
         let later = Proof {
             time: proof.time + 61_000,
             ..proof.clone()

@@ -367,13 +367,10 @@ mod tests {
     #[test]
     fn what_only_a_member_may_say_needs_a_proof() {
         let bare = |refusal| bare_refusal(&codec::encode(&Err::<Welcome, _>(refusal)).unwrap());
-        assert!(matches!(
-            bare(LinkRefusal::Secret),
-            Failure::Refused(LinkRefusal::Secret)
-        ));
-        assert!(matches!(
+        std::assert_matches!(bare(LinkRefusal::Secret), Failure::Refused(LinkRefusal::Secret));
+        std::assert_matches!(
             bare(LinkRefusal::EpochUsed { at_least: u64::MAX }),
             Failure::Handshake(HandshakeError::Unproven)
-        ));
+        );
     }
 }

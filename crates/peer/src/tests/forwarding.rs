@@ -92,10 +92,7 @@ async fn a_write_without_a_reply_holds_up_no_other_of_its_request() {
         },
     );
     let stuck = write(&a, registration(&service, 1));
-    assert!(matches!(
-        heartbeat.await.unwrap().0,
-        Ok(WriteDone::BeatUnknown { .. })
-    ));
+    std::assert_matches!(heartbeat.await.unwrap().0, Ok(WriteDone::BeatUnknown { .. }));
     assert_eq!(count(&a, "rollcall_peer_forwards_failed_total"), 0);
     assert_eq!(stuck.await.unwrap().0, Ok(WriteDone::Ok), "A takes it in the end");
     assert_eq!(count(&a, "rollcall_peer_forwards_failed_total"), 1);

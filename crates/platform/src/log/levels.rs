@@ -172,7 +172,7 @@ mod tests {
         let refused = levels.set("naming-main", "loud");
         assert_eq!(refused, Err(LevelError::NoLevel("loud".into())));
         let refused = levels.set("rollcall_server=trace,a", "info");
-        assert!(matches!(refused, Err(LevelError::BadName(_))), "{refused:?}");
+        std::assert_matches!(refused, Err(LevelError::BadName(_)), "{refused:?}");
         for n in 0..MAX_SET {
             levels.set(&format!("rollcall_{n}"), "info").unwrap();
         }

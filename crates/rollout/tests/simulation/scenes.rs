@@ -298,7 +298,7 @@ fn an_answered_poll_beside_a_waiting_one_is_not_missed_when_it_goes() {
         assert_eq!(end(&mut world), (State::Promoted, None), "{layout:?}");
     }
     let shared = with_former_polls(Layout::Proxy).start();
-    assert!(matches!(shared, Err(Obstacle::SharedAddress(..))), "{shared:?}");
+    std::assert_matches!(shared, Err(Obstacle::SharedAddress(..)), "{shared:?}");
 }
 
 #[test]

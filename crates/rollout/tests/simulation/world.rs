@@ -439,7 +439,7 @@ impl World {
     pub(crate) fn pass(&mut self, millis: u64) {
         for _ in 0..millis / TICK {
             let result = self.tick();
-            assert!(matches!(result, Ok(()) | Err(GOOD_WITHDRAWN)), "{result:?}");
+            std::assert_matches!(result, Ok(()) | Err(GOOD_WITHDRAWN), "{result:?}");
         }
     }
 }

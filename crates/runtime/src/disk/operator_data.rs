@@ -588,7 +588,7 @@ mod tests {
         store.close();
         // As a file of 0.4.0, it has no tenure.
         let file = std::fs::File::options().write(true).open(&path).unwrap();
-        file.set_modified(std::time::UNIX_EPOCH + Duration::from_secs(86_400))
+        file.set_modified(std::time::UNIX_EPOCH + Duration::from_hours(24))
             .unwrap();
 
         let asides = [false, true].map(|decides| {

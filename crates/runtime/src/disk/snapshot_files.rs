@@ -340,7 +340,7 @@ mod tests {
             assert!(read(&files).is_err(), "a bit of byte {at} is wrong");
         }
         std::fs::write(&files.snapshot, [whole.as_slice(), b"x"].concat()).unwrap();
-        assert!(matches!(read(&files), Err(DiskSnapshotError::Trailing)));
+        std::assert_matches!(read(&files), Err(DiskSnapshotError::Trailing));
     }
 
     #[test]

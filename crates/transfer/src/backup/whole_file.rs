@@ -430,7 +430,7 @@ mod tests {
                     Err(Fault::Changed)
                 );
                 let wrong = check(file.replace("{\"namespace\":{", "{").as_bytes());
-                assert!(matches!(wrong, Err(Fault::Line { number: 4, .. })), "{wrong:?}");
+                std::assert_matches!(wrong, Err(Fault::Line { number: 4, .. }), "{wrong:?}");
             }
         }
     }
@@ -452,6 +452,6 @@ mod tests {
             Err(Fault::Newer(4))
         );
         let endless = vec![b' '; LINE_MAX + 1];
-        assert!(matches!(check(&endless), Err(Fault::Line { number: 1, .. })));
+        std::assert_matches!(check(&endless), Err(Fault::Line { number: 1, .. }));
     }
 }

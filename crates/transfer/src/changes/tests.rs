@@ -113,27 +113,21 @@ fn a_file_that_is_not_as_it_was_saved_is_refused() {
     let one = || item(None, Some("a: 1\n"));
     let text = saved(vec![one()]);
     let error = |text: &str| file::read(text, &[]).unwrap_err();
-    assert!(matches!(
-        error(&text.replace("a: 1", "a: 2")),
-        ChangeFileError::Checksum
-    ));
-    assert!(matches!(error(&text[..text.len() / 2]), ChangeFileError::Json(_)));
-    assert!(matches!(
+    std::assert_matches!(error(&text.replace("a: 1", "a: 2")), ChangeFileError::Checksum);
+    std::assert_matches!(error(&text[..text.len() / 2]), ChangeFileError::Json(_));
+    std::assert_matches!(
         error(&text.replace("\"format\": 1", "\"format\": 2")),
         ChangeFileError::Format(2)
-    ));
-    assert!(matches!(error(&saved(Vec::new())), ChangeFileError::Empty));
-    assert!(matches!(
-        error(&saved(vec![one(), one()])),
-        ChangeFileError::Item { .. }
-    ));
+    );
+    std::assert_matches!(error(&saved(Vec::new())), ChangeFileError::Empty);
+    std::assert_matches!(error(&saved(vec![one(), one()])), ChangeFileError::Item { .. });
     assert!(
         error(&saved(vec![one(); 101]))
             .to_string()
             .contains("more than 100")
     );
     let large = item(None, Some(&"x".repeat((4 << 20) + 1)));
-    assert!(matches!(error(&saved(vec![large])), ChangeFileError::TooLarge));
+    std::assert_matches!(error(&saved(vec![large])), ChangeFileError::TooLarge);
     let typo = file::read(&text, &["-dev.yaml=-prod.yml".parse().unwrap()]);
-    assert!(matches!(typo, Err(ChangeFileError::UnusedRename(_))));
+    std::assert_matches!(typo, Err(ChangeFileError::UnusedRename(_)));
 }

@@ -22,7 +22,7 @@ const N_LISTENERS: usize = 21;
 /// Largest packet that passes a link with a wrong MTU, in bytes.
 const MTU: usize = 1_400;
 const WRITES_RESUME: Duration = Duration::from_secs(30);
-const LISTENERS_CURRENT: Duration = Duration::from_secs(60);
+const LISTENERS_CURRENT: Duration = Duration::from_mins(1);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(15);
 

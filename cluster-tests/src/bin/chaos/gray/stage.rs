@@ -16,11 +16,11 @@ use crate::gray::programs::{Fleet, NAME};
 /// Time between two checks.
 pub(super) const PAUSE: Duration = Duration::from_millis(500);
 /// Time in which clients must start.
-pub(super) const STARTED: Duration = Duration::from_secs(120);
+pub(super) const STARTED: Duration = Duration::from_mins(2);
 /// Time in which `status` must name the sick node.
 pub(super) const REPORTED: Duration = Duration::from_secs(30);
 /// Time in which `status` must pass after the repair. The node is held down for 30 s of it.
-const RECOVERED: Duration = Duration::from_secs(60);
+const RECOVERED: Duration = Duration::from_mins(1);
 
 /// The part of the sick node in the store.
 #[derive(Clone, Copy)]

@@ -15,7 +15,7 @@ const FEW: [usize; 2] = [3, 4];
 /// The larger side.
 const MOST: [usize; 3] = [0, 1, 2];
 /// Length of a cut that outlasts the grace of orphans, the timeouts of heartbeats, and the grace of clients that have moved.
-const LONG: Duration = Duration::from_secs(60);
+const LONG: Duration = Duration::from_mins(1);
 /// Time in which a node has written a change into its disk snapshot.
 const COPIED: Duration = Duration::from_secs(6);
 /// Time after which the nodes have got used to a cut that they have noticed.

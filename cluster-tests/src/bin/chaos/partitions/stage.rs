@@ -28,7 +28,7 @@ pub(super) const CHANGING: [&str; 2] = ["changing-0", "changing-1"];
 /// Time in which the store must take writes again.
 const WRITES_RESUME: Duration = Duration::from_secs(10);
 /// Time after which a step counts as hanging.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_mins(1);
 /// Time between two heartbeats, as in official clients.
 const BEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// Number of HTTP instances that stay, in each service.

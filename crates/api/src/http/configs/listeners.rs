@@ -54,7 +54,7 @@ const MARGIN: Duration = Duration::from_millis(500);
 /// Shortest wait.
 const MIN_POLL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest wait.
-const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(120);
+const MAX_POLL_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// A configuration as a client of 1.x knows it.
 struct Known<'a> {

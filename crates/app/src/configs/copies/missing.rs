@@ -24,7 +24,7 @@ use crate::application::Application;
 use crate::configs::copies::ClientCopies;
 
 /// Age up to which a store sets marks. An established one answers as Nacos does.
-const FIRST_DAY: Duration = Duration::from_secs(24 * 3600);
+const FIRST_DAY: Duration = Duration::from_hours(24);
 /// A history of this size keeps the removals of a day: those with the most entries give way first.
 const AMPLE_HISTORY: u64 = 256 << 20;
 /// Pause after a write has failed, as it does without a quorum.

@@ -28,7 +28,7 @@ const PIECES: usize = 4;
 /// Size of a piece, in bytes.
 const PIECE: usize = 64 << 10;
 /// Longest time for an export. Meanwhile the store cannot use the disk space of removed texts again.
-const EXPORT_TIMEOUT: Duration = Duration::from_secs(600);
+const EXPORT_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// The releases to export.
 pub type Chosen = Vec<(ConfigurationKey, Arc<Release>)>;

@@ -34,7 +34,7 @@ const LIMITS: ResponseLimits = ResponseLimits {
     n_bytes: MAX_RESPONSE_BYTES,
 };
 /// Longest time between two saves.
-const SAVE_INTERVAL: Duration = Duration::from_secs(60);
+const SAVE_INTERVAL: Duration = Duration::from_mins(1);
 /// The name of this work for the supervisor.
 const TASK: &str = "the polls of sites";
 

@@ -148,7 +148,7 @@ mod tests {
                 sleep(RETRY_INTERVAL).await;
             }
         };
-        let waited = timeout(Duration::from_secs(600), vouching).await;
+        let waited = timeout(Duration::from_mins(10), vouching).await;
         assert!(waited.is_ok(), "it still doubts: {:?}", doubt(&app));
     }
 }

@@ -242,7 +242,7 @@ fn a_rule_holds_for_the_commands_of_a_member_that_has_not_seen_it() {
         plain(Action::Promote(key("a"), ReleaseKey::Beta)),
         on_base(3, publication("a", "4")),
     ] {
-        assert!(matches!(world.edit(edit.into()), Edited::Forbidden(_)));
+        std::assert_matches!(world.edit(edit.into()), Edited::Forbidden(_));
     }
 }
 
@@ -317,10 +317,10 @@ fn a_batch_is_applied_whole_and_in_order_or_not_at_all() {
     let before = world.rows.clone();
     let batch = |edits: [Edit; 2]| Plain::Batch(edits.into(), Exemption::default());
     let (first, second) = (publication("z", "first"), publication("y", "second"));
-    assert!(matches!(
+    std::assert_matches!(
         world.edit(batch([first.clone(), publication("a", "4")])),
         Edited::Forbidden(_)
-    ));
+    );
     assert_eq!(
         world.edit(batch([first.clone(), on_base(1, second.clone())])),
         Edited::Refused
@@ -343,7 +343,7 @@ fn of_two_proposals_on_one_base_only_one_is_published_and_only_once() {
     let mut world = World::with_rule(true, false);
     assert_eq!(world.run(opening("ann", "4", None)), Outcome::Opened(5));
     assert_eq!(world.run(opening("cat", "4", None)), Outcome::Opened(6));
-    assert!(matches!(world.run(approval(5, "ann")), Outcome::Forbidden(_)));
+    std::assert_matches!(world.run(approval(5, "ann")), Outcome::Forbidden(_));
     assert_eq!(world.run(approval(5, "bob")), Outcome::Closed(8));
     assert_eq!(world.run(approval(5, "bob")), Outcome::Missing);
     assert_eq!(world.run(approval(6, "bob")), Outcome::Conflict);

@@ -239,7 +239,7 @@ impl World {
                 sleep(Duration::from_millis(50)).await;
             }
         };
-        let is_ready = timeout(Duration::from_secs(60), ready).await.is_ok();
+        let is_ready = timeout(Duration::from_mins(1), ready).await.is_ok();
         self.seen
             .lock()
             .check(is_ready, Broken::NoWrites, || format!("{:?}", store.status()));

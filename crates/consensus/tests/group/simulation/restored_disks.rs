@@ -15,7 +15,7 @@ use super::invariants::Rows;
 use super::world::World;
 use crate::net::put;
 
-const REPORTED_WITHIN: Duration = Duration::from_secs(300);
+const REPORTED_WITHIN: Duration = Duration::from_mins(5);
 
 /// A copy of a disk, and the rows that its node has shown.
 type Volume = (TempDir, Rows);

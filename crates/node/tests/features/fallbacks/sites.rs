@@ -216,7 +216,7 @@ fn a_query_that_an_update_interrupts_gets_the_old_or_the_new_list() {
         let world = Rc::new(World::new(&[rule("prod", WEST)]));
         world.receive(WEST, vec![list(&[1, 2])], Stale);
         let shared = world.clone();
-        let query = || assert!(matches!(world.listed("prod")[..], [1, 2] | [3]));
+        let query = || std::assert_matches!(world.listed("prod")[..], [1, 2] | [3]);
         let was_interrupted = interleave(n_locks, query, move || shared.west_has(&[3]));
         assert_eq!(world.listed("prod"), [3]);
         if !was_interrupted {

@@ -48,10 +48,7 @@ fn the_limit_counts_bytes_of_utf_8_in_each_encoding() {
     for bytes in encodings("1234") {
         assert_eq!(decode_stream(&bytes[..], 4).unwrap(), "1234");
         for max in 0..4 {
-            assert!(matches!(
-                decode_stream(&bytes[..], max),
-                Err(TextError::TooLarge(_))
-            ));
+            std::assert_matches!(decode_stream(&bytes[..], max), Err(TextError::TooLarge(_)));
         }
     }
 }
@@ -138,6 +135,6 @@ fn concatenated_files_lose_all_their_marks() {
 fn a_lossy_reader_marks_other_encodings_and_refuses_binary_files() {
     let lossy = |bytes: &[u8]| read_lossy(saved(bytes).path(), 16).map_err(|error| error.cause);
     assert_eq!(lossy(b"#\xe4\ra=1").unwrap(), "#\u{fffd}\na=1");
-    assert!(matches!(lossy(b"\x1f\x8b\x08\0"), Err(TextError::ZeroByte(1))));
-    assert!(matches!(lossy(&[b'a'; 17]), Err(TextError::TooLarge(16))));
+    std::assert_matches!(lossy(b"\x1f\x8b\x08\0"), Err(TextError::ZeroByte(1)));
+    std::assert_matches!(lossy(&[b'a'; 17]), Err(TextError::TooLarge(16)));
 }

@@ -137,7 +137,7 @@ fn raw_control_characters_in_the_metadata_of_earlier_exports_are_read() {
 
 #[test]
 fn wrong_files_are_refused_with_the_reason() {
-    assert!(matches!(entries(b"hello"), Err(Fault::Zip(ZipFault::NoZip))));
+    std::assert_matches!(entries(b"hello"), Err(Fault::Zip(ZipFault::NoZip)));
     let wrong = shown(&[(METADATA, b"metadata:\n- dataId: a\n")]);
     assert!(wrong.contains("group") && wrong.contains("line 2"), "{wrong}");
     let wrong = shown(&[("g/a", b"1"), (KEYS, b"g/a=K")]);

@@ -145,8 +145,7 @@ fn a_statement_with_an_odd_space_is_not_lost_silently() {
             let found = shown(format!(
                 "{INSERT} ('a','g','{character}');\n{before}{character}{after}"
             ));
-            assert!(
-                matches!(&found[..], [a, problem] if *a == format!("a={character}") && problem.contains(code)),
+            std::assert_matches!(&found[..], [a, problem] if *a == format!("a={character}") && problem.contains(code),
                 "{at}: {found:?}"
             );
         }

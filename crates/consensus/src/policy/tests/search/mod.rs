@@ -303,7 +303,7 @@ fn a_vote_for_a_learner_without_data_is_found() {
         },
         ..REAL
     };
-    assert!(matches!(found_in(file(2), rules).0, Fault::EmptyVoter));
+    std::assert_matches!(found_in(file(2), rules).0, Fault::EmptyVoter);
 }
 
 /// OA6-2
