@@ -78,6 +78,18 @@ async fn without_a_quorum_each_linearizable_read_is_refused_and_local_ones_are_s
     try_join_all(refusals).await?;
     assert_eq!(api.get("configuration?name=c").await?["content"], "1");
     api.get("configurations/baselines?consistency=local").await?;
+    // A read of a missing name catches up before it says so. These name nothing.
+    let local = reads
+        .iter()
+        .filter(|(_, path, default)| default == "local" && path.ends_with('?'));
+    let served = local
+        .filter(|(_, path, _)| path != "stream?")
+        .map(async |(method, path, _)| {
+            let reply = api.call(method.clone(), path, None).await?;
+            assert_ne!(reply.status, 503, "{path}: {}", reply.text);
+            anyhow::Ok(())
+        });
+    try_join_all(served).await?;
     Ok(())
 }
 

@@ -92,7 +92,7 @@ struct Noted {
 }
 
 impl Notes {
-    /// Says that the call has changed nothing on purpose, and needs no entry in the audit log.
+    /// Says that the call changes nothing on purpose. Only its refusal then stands in the audit log.
     pub fn dry_run(&self) {
         self.0.lock().is_dry_run = true;
     }

@@ -134,8 +134,11 @@ async fn serve(
         let targets = Target::of(subject, address, params.get("cluster"));
         run_change(app.application(), entry, targets, served, |result, entry| {
             notes.move_to(entry);
+            let is_refused = result
+                .as_ref()
+                .is_err_and(|it| it.denial.is_some() || it.status().as_u16() == 403);
             match result {
-                Ok(_) if notes.is_dry_run() => ChangeOutcome::DryRun,
+                _ if notes.is_dry_run() && !is_refused => ChangeOutcome::DryRun,
                 Ok(_) => ChangeOutcome::Done,
                 Err(failure) => ChangeOutcome::Failed(ChangeFailure {
                     denial: failure.denial,

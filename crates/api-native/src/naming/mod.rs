@@ -196,14 +196,16 @@ async fn list_borrowed(request: Request<ListBorrowedInstances>) -> Result<Page<B
 async fn change_instances(request: Request<ChangeInstances>) -> Result<TouchedInstances, Failure> {
     let (app, sender, notes) = (request.app.application(), &request.sender, &request.notes);
     note_scalars(notes, &request.body);
+    if request.body.dry_run {
+        notes.dry_run();
+    }
     let held = NamingConditions { app, sender }
         .instances(&request.body.instances)
         .await?;
     let mut done = instance_changes::change(app, sender, &request.query, &request.body).await?;
     drop(held);
-    match request.body.dry_run {
-        true => notes.dry_run(),
-        false => instance_changes::confirm(app, &mut done).await,
+    if !request.body.dry_run {
+        instance_changes::confirm(app, &mut done).await;
     }
     notes.parameter("touched", done.touched);
     for (number, key) in (1..=NOTED_INSTANCES).zip(&done.instances) {

@@ -172,6 +172,7 @@ impl Action {
     pub(super) fn apply(
         &self,
         node: &Node,
+        sender: &Sender,
         (service, row): &Row,
         intent: &Intent,
         turn: &mut Turn<'_>,
@@ -213,9 +214,11 @@ impl Action {
                     Some(false) => set(Aspect::Enabled, &|over| over.enabled = Some(true), turn)?,
                     Some(true) | None => end_target(node, &target(Aspect::Disabled), turn)?,
                 }
+                // The node that has checked the rights may not have known of a quarantine.
                 let quarantines = quarantines_of(service, row);
                 quarantines
                     .iter()
+                    .filter(|_| sender.may_operate)
                     .try_for_each(|quarantine| end_target(node, quarantine, turn))
             }
         }

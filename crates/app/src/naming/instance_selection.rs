@@ -52,6 +52,16 @@ pub(super) fn key_of((service, row): &Row) -> InstanceKey {
     }
 }
 
+/// The row of a name that [`key_of`] has made. A stored row may break the rules for input.
+pub(super) fn known_row(key: &InstanceKey) -> Row {
+    let row = RowKey {
+        ip: key.ip.as_str().into(),
+        port: key.port,
+        cluster: key.cluster.as_str().into(),
+    };
+    (names::known_key(&key.service), row)
+}
+
 impl Selection {
     pub(super) fn read(
         selector: &InstanceSelector,

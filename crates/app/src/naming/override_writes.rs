@@ -24,7 +24,7 @@ use smol_str::SmolStr;
 use crate::application::Application;
 use crate::naming::confirmations::{comes_within, unconfirmed};
 use crate::naming::instance_action::Action;
-use crate::naming::instance_selection::{Row, key_of, row_of};
+use crate::naming::instance_selection::{Row, key_of, known_row};
 use crate::naming::notes::Intent;
 use crate::naming::override_changes::end_target;
 use crate::naming::overrides::Overrides;
@@ -120,10 +120,13 @@ pub(super) async fn act(
 /// The instance would then break a limit.
 pub(super) async fn end(app: &Application, sender: &Sender, target: &Target) -> Result<bool, ApiError> {
     let owner = target.place().1.and_then(|service| other_owner(app, service));
+    let (node, now) = (app.executor().node(), app.executor().now());
+    // An owner may end it without a response.
+    let was_set = Overrides { node, sender, now }.get(target).is_some();
     let effect = OverrideWrite::End(target.key()).at(app, sender, owner).await?;
     match effect.failure {
         Some(failure) => Err(ApiError::conflict(failure)),
-        None => Ok(!effect.ends.is_empty()),
+        None => Ok(was_set || !effect.ends.is_empty()),
     }
 }
 
@@ -142,6 +145,7 @@ impl OverrideWrite {
     ) -> Result<Effect, ApiError> {
         let (node, now) = (app.executor().node(), app.executor().now());
         let user = sender.event_author(None).and_then(|author| author.user.clone());
+        let mut of_owner = None;
         if let Some(owner) = owner {
             let question = WriteOverrides {
                 write: self.clone(),
@@ -158,14 +162,17 @@ impl OverrideWrite {
                 Ok(Some(effect)) if effect.missing.iter().all(|it| it.node != node.address()) => {
                     return Ok(effect);
                 }
+                Ok(Some(effect)) => of_owner = Some(effect),
                 Err(Unanswered::NotKnown) => {}
-                Ok(_) | Err(Unanswered::Failed(_)) => node.writes.count_failed_forward(),
+                Ok(None) | Err(Unanswered::Failed(_)) => node.writes.count_failed_forward(),
             }
         }
         let (application, sender) = (app.clone(), sender.clone());
-        app.scans()
+        let own = app
+            .scans()
             .run(move |_| self.apply(&application, &sender, user))
-            .await
+            .await?;
+        Ok(of_owner.unwrap_or(own))
     }
 
     /// The number of its instances that this node has.
@@ -173,7 +180,7 @@ impl OverrideWrite {
         let OverrideWrite::Act { instances, .. } = self else {
             return 0;
         };
-        let rows = instances.iter().filter_map(|key| row_of(key).ok());
+        let rows = instances.iter().map(known_row);
         rows.filter_map(|(service, row)| node.registry().service(&service)?.details(&row))
             .count()
     }
@@ -208,7 +215,7 @@ impl OverrideWrite {
                 instances,
             } => {
                 let action = Action::read(change, metadata_limit(app))?;
-                let rows: Vec<_> = instances.iter().map(row_of).collect::<Result<_, _>>()?;
+                let rows = Vec::from_iter(instances.iter().map(known_row));
                 rows.iter().try_for_each(|row| -> Result<(), NodeError> {
                     let _alone = app.override_lock();
                     let replaced = action.replaced(row);
@@ -223,7 +230,7 @@ impl OverrideWrite {
                     }
                     if !change.dry_run {
                         exec.with_node_as(by(Some(&intent)), |node, turn| {
-                            action.apply(node, row, &intent, turn)?;
+                            action.apply(node, sender, row, &intent, turn)?;
                             // The quarantine of all clusters is a record of its own.
                             let mut others =
                                 outlasting.iter().filter(|(it, _)| Some(it) != replaced.as_ref());

@@ -18,6 +18,7 @@ use super::arguments::{Diff, Get};
 use super::lookup;
 use super::publish::read_file;
 use super::server::{Entry, Page, Server, parameters};
+use crate::connection::LONG_RETRY;
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome, api_name};
@@ -155,7 +156,7 @@ pub(super) async fn get(call: &Invocation, arguments: Get) -> Result<Output, Com
         let content = lookup::with_hint(call, name, found).await?.content;
         return Ok(Output::Raw(content.unwrap_or_default()));
     }
-    match lookup::formal(&call.connection, name).await? {
+    match lookup::formal(&call.connection.retrying(LONG_RETRY), name).await? {
         Some(found) => Ok(Output::Raw(found.content)),
         None => Err(lookup::missing(call, name).await),
     }

@@ -1,10 +1,11 @@
 //! Why a request has no good response, and the repetition of requests that may succeed later.
 
-use percent_encoding::percent_decode;
-use rollcall_api_types::administration::NEEDS;
 use std::time::Duration;
 
+use percent_encoding::percent_decode;
 use reqwest::{Method, Request, Response, StatusCode};
+use rollcall_api_types::administration::NEEDS;
+use rollcall_api_types::configurations::UndoLastChange;
 use rollcall_api_types::webhooks::{RotateWebhookSecret, SkipWebhookEvent};
 use rollcall_api_types::{ApiError, Endpoint, ErrorCode};
 use tokio::time::{Instant, sleep};
@@ -13,7 +14,8 @@ use super::nacos_form;
 
 /// The paths of writes that are not idempotent. A second undo takes back the first, a second rotation ends the secret
 /// that is still in use, and a second skip drops the next event too.
-const SENT_ONCE: [&str; 4] = [
+const SENT_ONCE: [&str; 5] = [
+    UndoLastChange::PATH,
     "/rollcall/configurations/undo",
     "/rollcall/tokenKey",
     RotateWebhookSecret::PATH,

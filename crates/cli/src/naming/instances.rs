@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use rollcall_api_types::naming::{
-    BorrowedInstance, ChangeInstances, DeregisterInstance, InstanceAction, InstanceChange, InstanceInfo,
-    InstanceQuery, InstanceSelector, InstanceStatus, InstancesQuery, ListInstances, RemainingInstances,
-    ServiceSelector,
+    BorrowedInstance, DeregisterInstance, GetInstance, GetService, InstanceInfo, InstanceQuery,
+    InstanceStatus, InstancesQuery, ListInstances, RemainingInstances,
 };
 use rollcall_core::model::host_port::join;
 use rollcall_platform::printable::Printable;
@@ -180,7 +179,7 @@ pub(crate) async fn deregister(call: &Invocation, arguments: Deregister) -> Resu
     };
     let remaining = remaining_without(call, &query).await;
     if has_terminal() {
-        confirm(&remaining)?;
+        confirm(remaining.as_slice())?;
     }
     call.connection
         .call::<DeregisterInstance>(&query.into(), &())
@@ -190,24 +189,20 @@ pub(crate) async fn deregister(call: &Invocation, arguments: Deregister) -> Resu
     Ok(Output::Text(lines.map(|line| format!("{}\n", Printable(line))).collect()).into())
 }
 
-/// What the service has without an instance. Nothing for a caller who may not read it.
-async fn remaining_without(call: &Invocation, instance: &InstanceQuery) -> Vec<RemainingInstances> {
-    let selector = InstanceSelector {
-        services: ServiceSelector {
-            namespace: Some(instance.service.namespace.clone()),
-            group: Some(instance.service.group.clone()),
-            name: Some(instance.service.name.clone()),
-        },
-        ip: Some(instance.ip.clone()),
-        port: Some(instance.port),
-        cluster: instance.cluster.clone(),
-        metadata: Vec::new(),
-    };
-    let hiding = InstanceChange {
-        action: InstanceAction::Disable,
-        dry_run: true,
-        ..InstanceChange::default()
-    };
-    let preview = call.connection.call::<ChangeInstances>(&selector, &hiding).await;
-    preview.map(|it| it.remaining).unwrap_or_default()
+/// What the service has without an instance. `None` for a caller who may not read it.
+async fn remaining_without(call: &Invocation, query: &InstanceQuery) -> Option<RemainingInstances> {
+    let instance = call.connection.call::<GetInstance>(query, &()).await.ok()?;
+    let service = call
+        .connection
+        .call::<GetService>(&query.service, &())
+        .await
+        .ok()?;
+    let counts = service.summary.instances;
+    let before = counts.healthy.saturating_sub(counts.weightless);
+    let is_usable = instance.state == InstanceStatus::Healthy && instance.effective.weight > 0.0;
+    Some(RemainingInstances {
+        service: query.service.clone(),
+        before,
+        usable: before.saturating_sub(usize::from(is_usable)),
+    })
 }

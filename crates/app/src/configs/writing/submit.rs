@@ -75,7 +75,8 @@ impl Writes {
         exec: &Executor,
     ) -> Result<Outcome, Refusal> {
         let edits = Vec::from_iter(edits.into_iter().map(Edit::from));
-        if let Some(version) = self.repeated_beside_rollout(&edits, writer, exec).await? {
+        let has_instances = matches!(&grouping, Grouping::Batch(instances) if !instances.is_empty());
+        if !has_instances && let Some(version) = self.repeated_beside_rollout(&edits, writer, exec).await? {
             return Ok(Outcome::Published { version });
         }
         let exemption = exemption(writer, exec);
