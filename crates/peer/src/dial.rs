@@ -237,6 +237,6 @@ mod tests {
             assert!(dialed.is_ok() && accepted.unwrap().1.ip().is_loopback());
         }
         drop(listener);
-        std::assert_matches!(connect(&Tcp, &target).await, Err(DialError::Refused));
+        assert!(matches!(connect(&Tcp, &target).await, Err(DialError::Refused)));
     }
 }
