@@ -59,6 +59,14 @@ def set_site(node: str, site: str) -> bool:
         return not json.load(response)["failedUrls"]
 
 
+def register(node: str) -> bool:
+    """Only a service has the metric of its usable instances."""
+    metadata = json.dumps({"preserved.heart.beat.timeout": "600000", "preserved.ip.delete.timeout": "600000"})
+    form = urllib.parse.urlencode({"serviceName": "pay", "ip": "10.0.0.1", "port": 80, "metadata": metadata})
+    with OPENER.open(f"http://{node}/nacos/v1/ns/instance", form.encode(), timeout=PATIENCE) as response:
+        return bool(response.read() == b"ok")
+
+
 @contextlib.contextmanager
 def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
     # The clusters of the library `cluster_tests` end at 127.254.
@@ -94,6 +102,8 @@ def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
             eventually("two scraped nodes that serve", lambda: len(prometheus.query(settled)) == len(nodes))
             eventually("a site", lambda: set_site(nodes[0], site))
             eventually("the metrics of the site", lambda: prometheus.query("rollcall_site_age_seconds"))
+            eventually("an instance", lambda: register(nodes[0]))
+            eventually("the metrics of its service", lambda: prometheus.query("rollcall_service_usable_instances"))
         except AssertionError:
             print((work / "log").read_text())
             raise

@@ -181,6 +181,10 @@ func publishAll(publishers []configurer, text string) {
 func configMany() {
 	publishers, listening := oneForEachNode(), configurerOf("", servers[1])
 	defer closeAll(append(publishers, listening)...)
+	// The first call connects. Calls beside it give up after 300 ms.
+	for _, publisher := range publishers {
+		publisher.publish(manyID(0), "first")
+	}
 	publishAll(publishers, "old")
 	listeners := make([]*heard, 0, many)
 	for number := 0; number < many; number++ {
