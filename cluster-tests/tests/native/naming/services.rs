@@ -121,3 +121,21 @@ async fn a_service_in_the_reserved_group_comes_and_goes_without_touching_the_dat
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_removed_service_of_persistent_instances_takes_ephemeral_ones() -> Result<()> {
+    let (cluster, service) = (OPEN.get().await, Service::unique("reused"));
+    let (api, name) = (Api::of(cluster.node(0)), named(&service));
+    api.post(&format!("instance?{name}"), json!({"ip": "127.0.0.1", "port": 1}))
+        .await?;
+    api.delete(&format!("instance?{name}&ip=127.0.0.1&port=1"))
+        .await?;
+    let (client, instance) = (cluster.node(0).client().await?, Instance::at("127.0.0.1", 2));
+    ensure!(
+        client.register(&service, &instance).await.is_err(),
+        "an emptied service has lost its kind"
+    );
+    api.delete(&format!("service?{name}")).await?;
+    client.register(&service, &instance).await?;
+    Ok(())
+}

@@ -136,7 +136,8 @@ impl Registry {
         }
     }
 
-    /// Gives a service the current content of its records. An empty service leaves the catalogue when its own record is removed.
+    /// Gives a service the current content of its records. An empty service leaves the catalogue, and loses its kind, when its own
+    /// record is removed.
     fn renew_settings(&self, service: &ServiceKey, is_own_record: bool, turn: &mut Turn<'_>) {
         let settings = || match self.records.get(&RecordKey::Service(service.clone())) {
             Some(Record::Service(settings)) => Some(settings),
@@ -145,9 +146,11 @@ impl Registry {
         let renew = |edit: &mut Edit<'_>| {
             // Read under the lock of the service, so that an older record never replaces a newer one.
             edit.renew_settings(settings(), self.records.hidden_rows(service));
-            let is_removed = is_own_record && edit.rows.settings.is_none();
-            if is_removed && edit.rows.len() == 0 && edit.rows.listed.take().is_some() {
-                self.unlist(service);
+            if is_own_record && edit.rows.settings.is_none() && edit.rows.len() == 0 {
+                edit.rows.was_persistent = false;
+                if edit.rows.listed.take().is_some() {
+                    self.unlist(service);
+                }
             }
         };
         if settings().is_some() {

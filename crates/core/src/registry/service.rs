@@ -77,7 +77,7 @@ pub(crate) struct Rows {
     pub(crate) n_beating: usize,
     /// Number of rows that are persistent instances.
     pub(crate) n_persistent: usize,
-    /// True when the last rows were persistent instances. The service then takes no others until it is cleaned.
+    /// True when the last rows were persistent instances. The service then takes no others until it is cleaned or deleted.
     pub(crate) was_persistent: bool,
     /// Number of changes of the list.
     pub(crate) n_changes: u64,
